@@ -71,7 +71,7 @@ groups:
           summary: The cluster cannot lose another voter
           description: >-
             A majority needs all the voters that answer the leader, so the next failure stops the job. 'electctl
-            members' lists the voters that are down.
+            status' names the voters that are down, or cannot store a vote.
             See 'A host is down' in electd-troubleshooting(7).
 
       # A link is a pair of hosts in one direction: messages leave one host and arrive at the other.
@@ -235,6 +235,20 @@ groups:
           description: >-
             'electctl status' gives the reason there.
             See 'A host is not ready' in electd-troubleshooting(7).
+
+      - alert: ElectdStateUnwritable
+        expr: |
+          max by (job, cluster) (
+            last_over_time(electd_members_unwritable[1m]) * on (job, instance) group_left (cluster) (instance:electd_up == 1)
+          ) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: A member cannot store its state, so the next election may fail
+          description: >-
+            'electctl status' names the member. Repair it before you restart electd on any host.
+            See 'A disk is full or fails' in electd-troubleshooting(7).
 
       - alert: ElectdKeyChangeUnfinished
         expr: |

@@ -33,6 +33,7 @@ tests:
       - { series: 'electd_units{job="db",instance="b",state="unguarded"}', values: 0x120 }
       - { series: 'electd_ready{job="db",instance="b"}', values: 1x120 }
       - { series: 'electd_members_without_new_key{job="db",instance="b"}', values: 0x120 }
+      - { series: 'electd_members_unwritable{job="db",instance="b"}', values: 0x60 1x3 0x56 }
     promql_expr_test:
       - { expr: ALERTS, eval_time: 19m, exp_samples: [] }
 
@@ -46,6 +47,7 @@ tests:
       - { series: 'electd_units{job="db",instance="a",state="missing"}', values: 1x120 }
       - { series: 'electd_units{job="db",instance="b",state="stray"}', values: 1x120 }
       - { series: 'electd_ready{job="db",instance="b"}', values: 0x120 }
+      - { series: 'electd_members_unwritable{job="db",instance="b"}', values: 1x120 }
       - { series: 'up{job="db",instance="c"}', values: 1x60 0x60 }
       - { series: 'electd_build_info{job="db",instance="c",node="c"}', values: 1x60 _x60 }
       - { series: 'electd_has_leader{job="db",instance="a"}', values: 0x120 }
@@ -80,6 +82,7 @@ tests:
           - { labels: '{alertname="ElectdJobNotRunning"}', value: 1 }
           - { labels: '{alertname="ElectdStrayUnit"}', value: 1 }
           - { labels: '{alertname="ElectdHostNotReady"}', value: 1 }
+          - { labels: '{alertname="ElectdStateUnwritable"}', value: 1 }
       - expr: ALERTS{alertstate="firing",alertname="ElectdLinkOneWay"}
         eval_time: 19m
         exp_samples:

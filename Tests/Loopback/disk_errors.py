@@ -2,11 +2,12 @@
 """A disk that fails must cost no state and no key. strace makes single system calls of a program return EIO."""
 
 import hashlib
+import shutil
 import subprocess
 
 import pytest
 
-from harness.electctl import does
+from harness.electctl import does, findings
 from harness.hosts import LONG_LEASE, Cluster, free_ports
 from harness.injection import injecting
 from harness.paths import PROGRAMS
@@ -168,8 +169,10 @@ def failed_rotation_loses_no_key(cluster):
 
 @pytest.mark.case
 @pytest.mark.slow
-@pytest.mark.parametrize("fault", ["error=EIO", "delay_enter=4s"])
-def ok_to_stop_tests_the_disks(fault: str) -> None:
+@pytest.mark.parametrize(
+    ("fault", "repair"), [("error=EIO", "the state directory"), ("delay_enter=4s", "failing disk, or the full /run,")]
+)
+def ok_to_stop_tests_the_disks(fault: str, repair: str) -> None:
     """`ok-to-stop` does not count an idle voter whose syncs fail or hang, and makes no decree to find that out"""
     with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
         leader = cluster.start()
@@ -178,7 +181,7 @@ def ok_to_stop_tests_the_disks(fault: str) -> None:
         before = (standby.state / "record").read_bytes()
         with subprocess.Popen([*injecting(f"fsync,fdatasync:{fault}"), "-fp", str(standby.process.pid)]) as tracer:
             try:
-                advice = f"failing disk, or the full /run, of {standby.name}"
+                advice = f"{repair} of {standby.name}"
                 eventually("a refusal", lambda: tracer.poll() or advice in leader.electctl("ok-to-stop")[1])
                 if tracer.poll():
                     pytest.skip("needs the permission to trace a running process")
@@ -186,6 +189,32 @@ def ok_to_stop_tests_the_disks(fault: str) -> None:
                 tracer.terminate()
         does(leader, "ok-to-stop", "--wait")
         assert (standby.state / "record").read_bytes() == before
+
+
+@pytest.mark.case
+@pytest.mark.slow
+def vanished_state_directory() -> None:
+    """all hosts report a deleted or replaced state directory until it is back, and its host still votes"""
+    with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
+        leader = cluster.start()
+        victim, other = cluster.others(leader)
+        kept = victim.state.rename(victim.directory / "kept")
+        assert f"the state directory of {victim.name}" in does(leader, "ok-to-stop", status=3)
+        for host in cluster.hosts:
+            eventually(f"{host.name} knows", lambda: host.status().get("unwritable") == [victim.name])
+        assert victim.status()["state_error"] == f"{victim.state}/record is gone"
+
+        shutil.copytree(kept, victim.state)
+        assert "state-unwritable" in findings(victim)
+        assert victim.status()["state_error"] == f"{victim.state}/record was replaced by another file"
+        other.kill()
+        does(leader, "set", leader.name, "label=needs=both")
+        other.start()
+
+        shutil.rmtree(victim.state)
+        kept.rename(victim.state)
+        does(leader, "ok-to-stop", "--wait")
+        eventually("the report ends", lambda: all("unwritable" not in host.status() for host in cluster.hosts))
 
 
 @pytest.mark.case

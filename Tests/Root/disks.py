@@ -165,6 +165,40 @@ def read_only_disk_of_the_leader():
 
 
 @pytest.mark.case
+@pytest.mark.parametrize(
+    ("fault", "role"),
+    [pytest.param("read-only", "follower", marks=pytest.mark.ci), ("read-only", "leader"), ("hung", "leader")],
+)
+def broken_disk_shows_unasked(fault: str, role: str) -> None:
+    """every host reports a voter's broken disk within about a minute, and neither a daemon nor the leader changes"""
+    with three_disks() as cluster, contextlib.ExitStack() as stack:
+        leader = cluster.start()
+        epoch = leader.page().epoch
+        victim = leader if role == "leader" else cluster.others(leader)[0]
+        eventually("two equal copies of the record", lambda: len(set(copies(victim))) == 1)
+        if fault == "hung":
+            stack.enter_context(victim.disk.hanging())
+        else:
+            victim.disk.turn_read_only()
+        report = f"{victim.name} cannot store its state"
+        eventually("the report", lambda: all(report in host.journal for host in cluster.hosts), within=65)
+        for host in cluster.hosts:
+            said = does(host, "status")
+            assert report in said and "no other host may fail" in said and "1 host may fail" not in said, said
+            metrics = does(host, "metrics")
+            assert "\nelectd_voters_reachable 2\n" in metrics and "\nelectd_members_unwritable 1\n" in metrics
+        witness = cluster.others(victim)[0]
+        assert "state-unwritable" in findings(witness)
+        does(witness, "ok-to-stop", status=3)
+        assert ("hung" if fault == "hung" else "Read-only file system") in victim.status()["state_error"]
+        assert all(host.process.poll() is None and host.journal.count(report) == 1 for host in cluster.hosts)
+        assert cluster.agreed() is leader and leader.page().epoch == epoch, "the leader has changed"
+        if fault == "hung":
+            stack.close()
+            eventually("the report ends", lambda: all("unwritable" not in host.status() for host in cluster.hosts))
+
+
+@pytest.mark.case
 def hanging_disk_of_the_leader():
     """a leader renews its lease while its disk hangs, because heartbeats do not wait for the disk"""
     with three_disks() as cluster:

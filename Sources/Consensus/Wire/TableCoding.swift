@@ -11,6 +11,7 @@ import Paxos
 /// The bits of the byte `flags`.
 private enum EntryFlag {
     static let heard: UInt8 = 1, ready: UInt8 = 2, hasUnits: UInt8 = 4, hasNoUnits: UInt8 = 8
+    static let unwritable: UInt8 = 16
 }
 
 extension TableChanges {
@@ -36,6 +37,7 @@ extension TableChanges.Change {
         if let hasJob = entry.hints.hasJob {
             flags |= hasJob ? EntryFlag.hasUnits : EntryFlag.hasNoUnits
         }
+        if !entry.hints.canStore { flags |= EntryFlag.unwritable }
         var bytes = [UInt8(index), flags]
         bytes.append(bigEndian: entry.writeNumber)
         return bytes
@@ -49,7 +51,8 @@ extension Field {
         func has(_ flag: UInt8) -> Bool { both & UInt16(flag) != 0 }
         let hints = HostHints(
             isReady: has(EntryFlag.ready),
-            hasJob: has(EntryFlag.hasUnits | EntryFlag.hasNoUnits) ? has(EntryFlag.hasUnits) : nil
+            hasJob: has(EntryFlag.hasUnits | EntryFlag.hasNoUnits) ? has(EntryFlag.hasUnits) : nil,
+            canStore: !has(EntryFlag.unwritable)
         )
         let entry = Heartbeat.TableEntry(
             writeNumber: try rest.split(at: 8).head.boundedNumber(),

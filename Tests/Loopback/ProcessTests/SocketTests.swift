@@ -125,7 +125,7 @@ extension ProcessTests {
             for sentence in [
                 "\(host.page) is gone: programs of this host cannot see who leads; restart electd",
                 "\(host.socket) is gone: programs of this host cannot ask electd; restart it",
-                "\(host.state)/record is gone: electd continues, but after its next start this host",
+                "n1 cannot store its state (\(host.state)/record is gone)",
             ] {
                 #expect(try host.program?.says(sentence) == true)
             }

@@ -18,8 +18,8 @@ struct FileWatcherTests {
     }
 
     private func makeWatcher() -> FileWatcher {
-        let lease = WatchedFile(file, whenGone: "restart electd", whenReplaced: "put it back")
-        let other = WatchedFile("\(directory.path)/never", whenGone: "make it")
+        let lease = WatchedFile(file, advice: "restart electd")
+        let other = WatchedFile("\(directory.path)/never", advice: "make it")
         return FileWatcher([lease, other], at: .zero)
     }
 
@@ -46,7 +46,7 @@ struct FileWatcherTests {
         #expect(try next() == ["\(file) is gone: restart electd"])
         #expect(try next() == [])
         try directory.replace("lease", with: [1])
-        let other = "\(file) was replaced by another file: put it back"
+        let other = "\(file) was replaced by another file: restart electd"
         #expect(try next() == [other])
         #expect(unsafe rename(kept, file) == 0)
         #expect(try next() == [])
@@ -56,12 +56,12 @@ struct FileWatcherTests {
 
     @Test("a missing directory counts as a missing file; a file that never existed is not reported")
     func directoryIsGone() throws {
-        let place = WatchedFile("\(file)/record", whenGone: "no")
+        let place = WatchedFile("\(file)/record", advice: "no")
         #expect(place.check() == .unchanged)
         let inner = "\(directory.path)/inner"
         try #require(unsafe mkdir(inner, 0o700) == 0)
         let deep = try directory.replace("inner/record", with: [1])
-        let record = WatchedFile(deep, whenGone: "restart no other host")
+        let record = WatchedFile(deep, advice: "restart electd")
         try #require(unsafe unlink(deep) == 0)
         try #require(unsafe rmdir(inner) == 0)
         #expect(record.check() == .gone)
@@ -82,7 +82,7 @@ struct FileWatcherTests {
         #expect(third != nil)
     }
 
-    @Test("checks become rarer, down to one a minute")
+    @Test("checks become rarer, down to two a minute")
     func seldom() throws {
         var watcher = makeWatcher()
         var polls: [Int64] = []
@@ -91,7 +91,7 @@ struct FileWatcherTests {
             try job()
             polls.append(Int64(second))
         }
-        #expect(polls.prefix(5) == [5, 15, 35, 75, 135])
-        #expect(zip(polls.dropFirst(3), polls.dropFirst(4)).allSatisfy { $1 - $0 == 60 })
+        #expect(polls.prefix(5) == [5, 15, 35, 65, 95])
+        #expect(zip(polls.dropFirst(3), polls.dropFirst(4)).allSatisfy { $1 - $0 == 30 })
     }
 }

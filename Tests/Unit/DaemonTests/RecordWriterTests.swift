@@ -87,24 +87,52 @@ struct RecordWriterTests {
         #expect(try outcomes(&writer) == [.stored(RecordID(2))])
     }
 
-    @Test("a failed test of the disk does not count as passed, and is reported only once")
+    @Test("a failed test of the disk is a fault until a test passes, and is no failed write")
     func failingTest() throws {
-        let failure = SystemError("sync", "record", .ioError)
-        disk.state.withLock { $0.failure = failure }
+        disk.state.withLock { $0.failure = SystemError("sync", "record", .ioError) }
         var writer = try RecordWriter(to: disk)
-        writer.testDisk(at: .now())
-        #expect(try outcomes(&writer) == [.backgroundTaskFailed(.diskTest, failure)])
-        let hasPassed = writer.hasPassedTest(since: .zero)
-        try #require(!hasPassed)
-        writer.testDisk(at: .now())
+        writer.testDisk(writing: true, at: .now())
         #expect(try outcomes(&writer) == [])
+        var fault = writer.fault(at: .now())
+        var hasPassed = writer.hasPassedTest(since: .zero)
+        #expect(fault == "sync record: Input/output error" && !hasPassed)
+        disk.state.withLock { $0.failure = nil }
+        writer.testDisk(writing: true, at: .now())
+        #expect(try outcomes(&writer) == [])
+        fault = writer.fault(at: .now())
+        hasPassed = writer.hasPassedTest(since: .zero)
+        #expect(fault == nil && hasPassed)
+    }
+
+    @Test("a late write is no fault, but one that hangs is, until it returns")
+    func lateTest() throws {
+        var writer = try RecordWriter(to: disk)
+        let began = Instant.now()
+        disk.gate.withLock { _ in
+            writer.testDisk(writing: true, at: began)
+            while disk.state.withLock({ $0.testsBegun }) == 0 { sleep(for: .milliseconds(1)) }
+            let late = writer.fault(at: began + .seconds(29))
+            let hung = writer.fault(at: .now() + .seconds(30))
+            #expect(late == nil && hung == "a write has hung for more than 30s")
+        }
+        _ = try outcomes(&writer)
+        let afterwards = writer.fault(at: .now() + .seconds(30))
+        #expect(afterwards == nil)
+    }
+
+    @Test("the test of an observer writes nothing")
+    func testWithoutWrite() throws {
+        var writer = try RecordWriter(to: disk)
+        writer.testDisk(writing: false, at: .now())
+        _ = try outcomes(&writer)
+        #expect(disk.state.withLock { $0.testsBegun } == 0)
     }
 
     @Test("a test that hangs does not use up the time of the next record")
     func hangingTest() throws {
         var writer = try RecordWriter(to: disk)
         disk.gate.withLock { _ in
-            writer.testDisk(at: .now())
+            writer.testDisk(writing: true, at: .now())
             while disk.state.withLock({ $0.testsBegun }) == 0 { sleep(for: .milliseconds(1)) }
             let whileIdle = writer.busySince
             let queuedAt = Instant.now()

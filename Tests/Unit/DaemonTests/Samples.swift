@@ -83,6 +83,8 @@ final class TestDisk: RecordDestination {
         if let failure { throw failure }
     }
 
+    func checkPath() {}
+
     func test() throws(SystemError) {
         state.withLock { $0.testsBegun += 1 }
         gate.withLock { _ in }

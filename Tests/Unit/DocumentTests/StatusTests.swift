@@ -65,6 +65,8 @@ struct StatusTests {
         status.inOtherCluster = ["db3"]
         status.prerequisite = "a check"
         status.runtimeError = "/run/electd: No space left on device"
+        status.stateError = "/var/lib/electd/record is gone"
+        status.unwritable = ["db3"]
         status.unready = ["db3"]
         status.unreadyReasons = ["a check"]
         status.unreadyCauses = [UnreadyCause(.other("a check"))]

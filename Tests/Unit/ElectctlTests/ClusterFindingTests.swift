@@ -23,6 +23,28 @@ struct ClusterFindingTests {
         }
     }
 
+    @Test("a member that cannot store its state is a fault, and a voter no longer counts as spare")
+    mutating func unwritable() {
+        status.quorum = Status.Quorum(needed: 2, reachable: 3, voters: 3)
+        #expect(status.spare == 1)
+        status.unwritable = ["db3"]
+        #expect(
+            problems.map(\.message) == ["db3 cannot store its state, so no other host may fail"]
+        )
+        #expect(problems.map(\.isFault) == [true])
+        #expect(status.spare == 0 && status.workingVoters == 2)
+        status.members[2].role = .observer
+        #expect(problems.first?.message == "db3 cannot store its state")
+        #expect(status.workingVoters == 3)
+    }
+
+    @Test("a host names the fault of its own disk even without a leader")
+    mutating func ownStateWithoutLeader() {
+        status = Samples.status(Samples.answer(.unsure))
+        status.stateError = "record is gone"
+        #expect(problems.last?.message == "db1 cannot store its state (record is gone)")
+    }
+
     @Test("a member in another cluster is a fault, with a leader and without one")
     mutating func split() {
         #expect(problems.isEmpty)

@@ -53,6 +53,14 @@ struct MaintenanceTests {
         #expect(!isYes(check.mayStop("db2")) && isYes(check.mayStop("db3")))
     }
 
+    @Test("a voter that cannot store its state does not count, whatever its last probe said")
+    func unwritableState() {
+        let check = survey { $0.status.unwritable = ["db3"] }
+        #expect(check.mayStop("db1").reason.hasSuffix("the state directory of db3 first"))
+        #expect(!isYes(check.mayStop("db2")) && isYes(check.mayStop("db3")))
+        #expect(!isYes(survey { $0.status.stateError = "record is gone" }.isBack()))
+    }
+
     @Test("a voter counts only if it answers now and stores decrees", arguments: ["db1", "db2"])
     func quorum(name: String) {
         let no = Verdict.no("1 voter would be left, and a quorum needs 2; bring back db3 first")

@@ -83,7 +83,7 @@ import Wire
         let optional: Set<UInt8> = [
             1, 4, 30, 31, 32, 34, 35, 36, 39, 47, 48, 51, 53, 54, 55, 56, 57, 58, 59, 60, 61, 64,
             65,
-            66, 67, 71, 75, 83, 84, 85, 86, 87, 92, 93, 94, 96, 97, 98,
+            66, 67, 71, 75, 83, 84, 85, 86, 87, 92, 93, 94, 96, 97, 98, 99, 100,
         ]
         for (tag, _) in row.fields where !optional.contains(tag) {
             let isAccepted = sample.name == "promise-accepted" && tag == 18

@@ -107,6 +107,7 @@ extension Layout {
         95: Line("can write", .number),
         96: Line("can run job", .number), 97: Line("also ready", .node),
         98: Line("retired key", .opaque),
+        99: Line("can store", .number), 100: Line("unwritable", .opaque),
         86: Line("changed since", .number), 87: Line("table entry", .opaque),
         90: Line("topic", .number), 91: Line("list version", .number), 92: Line("item", .row(item)),
     ])

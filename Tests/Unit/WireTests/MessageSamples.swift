@@ -138,6 +138,18 @@ struct MessageSample: CustomTestStringConvertible {
         ack.alsoHears = [Sample.db3]
         ack.hints.alsoReady = [Sample.db3]
         samples.append(MessageSample("ack-also-ready", "db2 passes on db3's offer.", .ack(ack)))
+        ack.hints.canStore = false
+        samples.append(MessageSample("ack-unwritable", "db2's disk has failed.", .ack(ack)))
+        var hello = Hello(run: 1, writeNumber: 12, heard: [], versions: ProtocolVersion.supported)
+        hello.hints.canStore = false
+        samples.append(MessageSample("hello-unwritable", "The disk has failed.", .hello(hello)))
+        let failed = Heartbeat.TableEntry(writeNumber: 12, isHeard: true, hints: hello.hints)
+        heartbeat.changes = TableChanges(since: 7, entries: [.init(index: 1, entry: failed)])
+        let story = "The second member cannot store its state."
+        samples.append(MessageSample("heartbeat-unwritable-change", story, .heartbeat(heartbeat)))
+        heartbeat.changes = nil
+        heartbeat.table = [.init(writeNumber: 17, isHeard: true), failed]
+        samples.append(MessageSample("heartbeat-unwritable", story, .heartbeat(heartbeat)))
         var offer = Canvass()
         offer.hints.canRunJob = true
         samples.append(MessageSample("canvass-offer", "db3 can run the job.", .canvass(offer)))

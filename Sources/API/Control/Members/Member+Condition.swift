@@ -36,6 +36,8 @@ extension Status {
         quorum.reachable = 0
         cutOff = []
         stopped = []
+        stateError = nil
+        unwritable = []
         for index in members.indices {
             members[index].isOutdated = true
             if members[index].name != selfName { members[index].reachable = false }

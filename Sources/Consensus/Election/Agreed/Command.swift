@@ -164,6 +164,7 @@ extension LocalRequest: CustomStringConvertible {
             (job.isHeld ? "held" : "not held") + (job.unreadyReason == nil ? "" : ", not ready")
                 + (job.state.map { ", job \($0.kind.rawValue)" } ?? "")
         case .stop: "stop"
+        case .reportDisk(let canStore): canStore ? "the disk works" : "the disk has failed a test"
         case .abortHandover(let why): "hand-over aborted: \(why)"
         case .stepDown(let why): "step down: \(why)"
         case .restart(let grace): "restart, with \(grace)"

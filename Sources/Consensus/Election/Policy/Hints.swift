@@ -13,10 +13,13 @@ public struct HostHints: Hashable, Sendable {
     /// Whether the host has leader units; nil if that is unknown. The table also has nil if no
     /// member has any.
     public var hasJob: Bool?
+    /// Whether the host can store its state. It is only shown to operators.
+    public var canStore: Bool
 
-    public init(isReady: Bool = true, hasJob: Bool? = nil) {
+    public init(isReady: Bool = true, hasJob: Bool? = nil, canStore: Bool = true) {
         self.isReady = isReady
         self.hasJob = hasJob
+        self.canStore = canStore
     }
 }
 
@@ -44,6 +47,8 @@ public struct AckHints: Hashable, Sendable {
     public var isSuspect = false
     /// Whether the sender has leader units.
     public var hasJob: Bool
+    /// Whether the sender can store its state.
+    public var canStore = true
 
     public init(isReady: Bool = true, hasJob: Bool = false) {
         self.isReady = isReady

@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Paxos
+package import Paxos
 
-// The hints that this host puts into its messages.
+// The hints that this host puts into its messages, and what they tell it about disks.
 
 extension Replica {
     var ownHints: HostHints {
-        HostHints(isReady: job.report.isReady, hasJob: job.report.local.hasJob)
+        HostHints(
+            isReady: job.report.isReady,
+            hasJob: job.report.local.hasJob,
+            canStore: canStore
+        )
     }
 
     /// For the last Hello of a host that stops. Its peers keep what they know about its units.
@@ -19,7 +23,18 @@ extension Replica {
         hints.alsoReady = alsoHears.filter { offersToRunJob($0, at: now) }
         hints.isRecovering = job.report.local.isRecovering
         hints.isSuspect = job.misses.isSuspect(at: now)
+        hints.canStore = canStore
         return hints
+    }
+
+    /// The members that were last reported as unable to store their state, in the order of the decree.
+    package var unwritableMembers: [NodeID] {
+        var nodes: [NodeID] = canStore ? [] : [me]
+        for index in peers.indices where !peers[index].report.canStore {
+            nodes.append(peers[index].id)
+        }
+        if nodes.isEmpty { return [] }
+        return (core.recordState.decided?.state.members ?? []).map(\.id).filter(nodes.contains)
     }
 
     /// Adds the state of the job to a heartbeat. If no member has leader units, the table says

@@ -18,6 +18,8 @@ protocol RecordDestination: AnyObject, Sendable {
     func mirror() throws(SystemError)
     /// Writes and syncs without changing anything, to show that the disk works.
     func test() throws(SystemError)
+    /// Throws unless the next start would find the records that are written here.
+    func checkPath() throws(SystemError)
 }
 
 /// Writes records on the worker thread, one at a time. The second copy follows after a delay, so
@@ -29,7 +31,7 @@ struct RecordWriter: ~Copyable {
     /// Work on the disk that no record depends on. The daemon continues if it fails.
     enum BackgroundTask: UInt64, CaseIterable {
         case history, clusterKeys, addressBook, movedMembers, outlivedSurvivors, leaveRequest
-        case fileCheck, diskTest
+        case fileCheck
 
         /// The task's ID for the worker thread. IDs count down from the maximum, so that they
         /// cannot collide with writes of records, which use the record's number.
@@ -60,7 +62,10 @@ struct RecordWriter: ~Copyable {
     static let mirrorDelay = TimeSpan.milliseconds(15)
     private static let testLimit = TimeSpan.seconds(1)
     private static let testInterval = TimeSpan.milliseconds(500)
+    /// A slow disk can still store a vote, so only a write that takes this long counts as hung.
+    static let hangLimit = TimeSpan.seconds(30)
     private static let mirrorID: UInt64 = 0
+    private static let testID: UInt64 = .max - UInt64(BackgroundTask.allCases.count)
 
     init(to destination: any RecordDestination) throws(SystemError) {
         worker = try Worker()
@@ -69,8 +74,8 @@ struct RecordWriter: ~Copyable {
 
     var descriptor: FileDescriptor { worker.descriptor }
 
-    /// A test that hangs counts only once a record waits behind it, so that ok-to-stop cannot make
-    /// the leader resign.
+    /// A test that hangs counts only once a record waits behind it, so that a test cannot make the
+    /// leader resign.
     var busySince: Instant? {
         guard let since = worker.busySince else { return nil }
         if since < testingSince ?? .never { return since }
@@ -103,20 +108,38 @@ struct RecordWriter: ~Copyable {
         worker.submit(id: Self.mirrorID) { () throws(SystemError) in try destination.mirror() }
     }
 
-    /// Begins a test of the disk. An idle cluster never writes, so it would not notice one that hangs.
-    mutating func testDisk(at now: Instant) {
+    /// Begins a test of the disk. Heartbeats need no disk, so a failure would otherwise stay hidden
+    /// until the next election.
+    ///
+    /// - Parameter writing: false to check only that the record is still in its place.
+    mutating func testDisk(writing: Bool, at now: Instant) {
         guard testingSince == nil, !hasPassedTest(since: now - Self.testInterval) else { return }
         testingSince = now
         let destination = destination
-        submit(.diskTest) { () throws(SystemError) in try destination.test() }
+        worker.submit(id: Self.testID) { () throws(SystemError) in
+            try destination.checkPath()
+            if writing { try destination.test() }
+        }
     }
 
-    /// Returns whether the result differs from the last one, so that an error is reported only once.
-    private mutating func finishTest(_ completion: Completion) -> Bool {
+    private mutating func finishTest(_ completion: Completion) {
         testingSince = nil
+        testError = completion.error
         if completion.error == nil, completion.duration <= Self.testLimit { passedTestAt = .now() }
-        defer { testError = completion.error }
-        return testError != completion.error
+    }
+
+    /// Why this host cannot store its state; nil if it can. Every report about the disk comes from here.
+    func fault(at now: Instant) -> String? {
+        if let since = worker.busySince, now - since >= Self.hangLimit {
+            return "a write has hung for more than \(Self.hangLimit.exactText)"
+        }
+        return testError.map { error in
+            switch error.errno {
+            case .noSuchFileOrDirectory: "\(error.subject) is gone"
+            case RecordFile.replaced: "\(error.subject) was replaced by another file"
+            default: "\(error)"
+            }
+        }
     }
 
     func hasPassedTest(since time: Instant) -> Bool { passedTestAt.map { $0 >= time } ?? false }
@@ -129,8 +152,9 @@ struct RecordWriter: ~Copyable {
     mutating func takeOutcomes() -> [Outcome] {
         var outcomes: [Outcome] = []
         for completion in worker.completions() {
-            if let task = BackgroundTask(workID: completion.id) {
-                if task == .diskTest, !finishTest(completion) { continue }
+            if completion.id == Self.testID {
+                finishTest(completion)
+            } else if let task = BackgroundTask(workID: completion.id) {
                 if let error = completion.error {
                     outcomes.append(.backgroundTaskFailed(task, error))
                 }
@@ -153,6 +177,9 @@ final class RecordFile: RecordDestination {
     private let file: File
     private let slots: Mutex<RecordSlots<SHA256Digest>>
 
+    /// The error of `checkPath` if the path leads to another file.
+    static let replaced = Errno.staleNFSFileHandle
+
     init(_ file: consuming File, _ slots: RecordSlots<SHA256Digest>) {
         self.file = file
         self.slots = Mutex(slots)
@@ -171,6 +198,12 @@ final class RecordFile: RecordDestination {
         let offset = slots.withLock { $0.spare.offset }
         try file.write(file.read(at: offset, count: 512), at: offset)
         try file.sync()
+    }
+
+    /// Writes to an open file still succeed after it has been deleted or replaced.
+    func checkPath() throws(SystemError) {
+        guard FileIdentity(try FileSystem.status(of: file.path)) == FileIdentity(try file.status())
+        else { throw SystemError("stat", file.path, Self.replaced) }
     }
 
     func mirror() throws(SystemError) {

@@ -13,6 +13,7 @@ extension Node {
         storeOutlived()
         storeLeaveRequest()
         releaseEndedLocks(at: .now())
+        reportDisk(at: .now())
         let now = Instant.now()
         if publisher.refreshAt(lease) <= now { writeFiles(at: now) }
         publishCurrentMembers(at: now)

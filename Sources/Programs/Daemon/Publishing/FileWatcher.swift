@@ -20,11 +20,11 @@ struct FileWatcher {
     private var reported: [WatchedFile.State]
     private var checkAt: Instant
     /// The interval doubles, because each check wakes the worker thread of an otherwise idle
-    /// daemon.
+    /// daemon, and comes with a test of the disk.
     private var interval = Self.intervalMin
 
     static let intervalMin = TimeSpan.seconds(5)
-    static let intervalMax = TimeSpan.seconds(60)
+    static let intervalMax = TimeSpan.seconds(30)
 
     init(_ files: [WatchedFile], at now: Instant) {
         self.files = files

@@ -97,6 +97,11 @@ extension Node {
             .init(status.unready.count)
         )
         page.gauge(
+            "electd_members_unwritable",
+            "Members that answer, but cannot store their state.",
+            .init(status.unwritable.count)
+        )
+        page.gauge(
             "electd_ready",
             "Whether this host can do the leader's work.",
             .init(status.unreadyReasons.isEmpty)
@@ -104,8 +109,8 @@ extension Node {
         page.gauge("electd_voters", "Voters of the cluster.", .init(status.quorum.voters))
         page.gauge(
             "electd_voters_reachable",
-            "Voters that answer, this host included.",
-            .init(status.quorum.reachable)
+            "Voters that answer and can store a vote, this host included.",
+            .init(status.workingVoters)
         )
         page.gauge(
             "electd_voters_needed",

@@ -47,6 +47,9 @@ struct ProblemLog {
         case .noQuorum, .notAdmitted, .split, .suspect, .unitMissing, .runInterrupted, .applicant,
             .lockHolderGone, .unitNameIgnored:
             Key(kind: problem.kind, subject: [problem.message])
+        case .stateUnwritable:
+            // The remedy identifies the host, whereas the message changes with the other voters.
+            Key(kind: problem.kind, subject: [problem.remedy])
         // These are either routine, or have an event of their own.
         case .noLeader, .jobStarting, .jobStopping, .voterDown, .paused, .notReady,
             .jobNotInstalled, .noFailover, .runtimeUnwritable, .moveDelayed, .observerCutOff,

@@ -37,6 +37,8 @@ extension Node: ControlHost {
             facts.namesakeAddresses[host.id] = network.sessions.endpoints(of: host.id.key).last
         }
         facts.runtimeError = publisher.writeFailure
+        facts.stateError = writer.fault(at: now)
+        facts.unwritable = replica.inspect { $0.unwritableMembers }
         facts.isSuspect = replica.inspect { $0.isSuspect(at: now) }
         for (claim, state) in lockCleanup.claims { facts.lockRecords[claim.key] = state }
         facts.job = job.statusFacts(at: now)

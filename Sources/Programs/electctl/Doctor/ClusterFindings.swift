@@ -19,6 +19,7 @@ extension Problem {
         case nil, .nameConflict, .oldRelease: "leader"
         case .noQuorum, .observerCutOff, .countsAsDown: "ways"
         case .lockHolderGone: "locks"
+        case .stateUnwritable: "files"
         case .unitNameIgnored: "units"
         case .notReady, .runtimeUnwritable, .suspect: "ready"
         case .notAdmitted, .noLeader, .split, .voterDown, .paused, .noFailover, .applicant: "leader"

@@ -225,6 +225,8 @@ struct PathSnapshot {
     var members: [Member] = []
     var withOtherKey: [String] = []
     var stopped: [String] = []
+    /// The members whose disks the diagnosis already reports.
+    var unwritable: [String] = []
     var own: [OwnAddress] = []
     var port: UInt16
     /// Runs nft(8) with these arguments. A large ruleset is slow to read, so only a failure asks for it.
@@ -251,7 +253,7 @@ struct PathSnapshot {
                 )
             }
         }
-        findings += answering.flatMap(Self.reception) + answering.flatMap(Self.loss)
+        findings += answering.flatMap(reception) + answering.flatMap(Self.loss)
         let paths = answering.flatMap { host in host.ways.map { (host.name, $0) } }
         for (from, path) in paths where path.roundTrip > lease * 1_000_000 / 5 {
             findings.addFault(
@@ -282,7 +284,7 @@ struct PathSnapshot {
     }
 
     /// Returns findings about the probes and decrees that do not reach a member that answers.
-    private static func reception(of host: MeasuredHost) -> [Finding] {
+    private func reception(of host: MeasuredHost) -> [Finding] {
         let name = host.name
         let paths: [MeasuredAddress] = host.lossExplainsSilence() ? [] : host.addresses ?? []
         var findings = paths.filter { !$0.answersFullSize }.map { path in
@@ -309,7 +311,7 @@ struct PathSnapshot {
                     + "its MTU; 'tracepath' shows the MTU"
             )
         }
-        if host.canWrite == false {
+        if host.canWrite == false, !unwritable.contains(name) {
             findings.addFault(
                 "slow-disk",
                 "a test write on \(name) has failed or taken over a second, so it may be unable to vote "

@@ -54,7 +54,7 @@ struct StateSnapshot {
         }
         if let writeError {
             findings.addFault(
-                "state-unwritable",
+                Problem.Kind.stateUnwritable.rawValue,
                 writeError,
                 remedy: "check the disk, its mount, and the owner of the directory"
             )
@@ -107,13 +107,11 @@ extension Finding {
     }
 }
 
-/// Checks that the files of a running electd still exist, and still belong to this machine.
+/// Checks that the lease page of a running electd still exists, and that its state still belongs to
+/// this machine. The daemon tests its record itself.
 func examine(filesOf setup: Setup) -> Examination {
-    let paths = [
-        "\(setup.stateDirectory)/\(StateFile.record.name)",
-        RuntimeFile.lease.path(in: setup.runtimeDirectory),
-    ]
-    let gone = paths.filter { FileSystem.lookupError($0) == .noSuchFileOrDirectory }
+    let page: String = RuntimeFile.lease.path(in: setup.runtimeDirectory)
+    let gone = [page].filter { FileSystem.lookupError($0) == .noSuchFileOrDirectory }
     var findings = gone.map {
         Finding.fault(
             "state-gone",
@@ -129,7 +127,7 @@ func examine(filesOf setup: Setup) -> Examination {
     }
     return Examination(
         "files",
-        summary: gone.isEmpty ? "the state and runtime files are in place" : "removed",
+        summary: gone.isEmpty ? "the lease page is in place" : "removed",
         findings
     )
 }
