@@ -3,23 +3,28 @@
 cannot keep, and reports the error."""
 
 import contextlib
+import signal
+import subprocess
 
 import pytest
 
 from harness.electctl import does, findings, hand_over
-from harness.hosts import Cluster
+from harness.hosts import Cluster, Host, free_ports
+from harness.injection import injecting
 from harness.machine import Disk, command, fill, memory_disk
 from harness.paths import PROGRAMS
-from harness.waiting import eventually
+from harness.waiting import PATIENCE, eventually
+
+MEBIBYTES = {"ext4": 16, "btrfs": 128}
 
 
 @contextlib.contextmanager
-def three_disks():
+def three_disks(kind="ext4"):
     """A cluster in which each host has its own disk, before `electctl init`."""
     with contextlib.ExitStack() as stack:
         cluster = stack.enter_context(Cluster(PROGRAMS))
         for host in cluster.hosts:
-            host.disk = stack.enter_context(Disk(host.directory / "disk"))
+            host.disk = stack.enter_context(Disk(host.directory / "disk", MEBIBYTES[kind], kind))
             host.state = host.disk.path / "state"
             host.write_configuration()
         # The daemons have to end before their disks are removed.
@@ -82,13 +87,25 @@ def full_disk_at_start():
             says(host, "No space left on device")
 
 
+def fill_completely(disk: Disk) -> None:
+    """Fills a disk in rounds, because a sync frees the space that was only reserved."""
+    for _ in range(3):
+        fill(disk.path)
+        command("sync", "--file-system", str(disk.path))
+    # The ballast may need two blocks to grow, where a new file needs only one.
+    with contextlib.suppress(OSError):
+        for number in range(100):
+            (disk.path / f"crumb{number}").write_bytes(bytes(4096))
+
+
 @pytest.mark.case
-def full_disk_while_running():
+@pytest.mark.parametrize("kind", ["ext4", pytest.param("btrfs", marks=pytest.mark.ci)])
+def full_disk_while_running(kind):
     """elections and restarts work on a full disk, because records are written in place"""
-    with three_disks() as cluster:
+    with three_disks(kind) as cluster:
         leader = cluster.start()
         for host in cluster.hosts:
-            fill(host.disk.path)
+            fill_completely(host.disk)
         for taker in cluster.others(leader):
             epoch = leader.page().epoch
             hand_over(leader, taker)
@@ -98,6 +115,81 @@ def full_disk_while_running():
             host.kill()
             host.start()
         cluster.agreed(above=epoch - 1)
+
+
+@pytest.mark.case
+def key_rotation_on_a_full_disk() -> None:
+    """a host that cannot store a rotation of the cluster key still restarts, and stores it once there is space"""
+    with three_disks() as cluster:
+        leader = cluster.start()
+        host = cluster.others(leader)[0]
+        fill_completely(host.disk)
+        # The hosts share one key file, so the others find the new key there.
+        for member in [leader, *cluster.others(leader)]:
+            does(member, "key", "rotate")
+        eventually("the rotation ends", lambda: not any(one.status().get("without_new_key") for one in cluster.hosts))
+        eventually("the write fails", lambda: "cannot store the cluster keys" in host.journal)
+        keys = host.state / "cluster.keys"
+        before = keys.read_bytes()
+        host.send(signal.SIGUSR1)
+        assert host.ended() == 0
+        host.start()
+        does(host, "wait-ready")
+        (host.disk.path / "ballast").unlink()
+        eventually("the keys are stored", lambda: keys.read_bytes() != before)
+
+
+def copies_on_write(host: Host) -> bool:
+    return "C" not in command("lsattr", str(host.state / "record")).split()[0]
+
+
+def restore_from_a_backup(host: Host) -> None:
+    """Gives the record a new file, which Btrfs copies on write like that of release 0.9.3."""
+    record = host.state / "record"
+    contents = record.read_bytes()
+    record.unlink()
+    record.write_bytes(contents)
+    record.chmod(0o600)
+    command("sync", "--file-system", str(record))
+    assert copies_on_write(host)
+
+
+@pytest.mark.case
+def record_on_btrfs_is_converted() -> None:
+    """a start turns off copy-on-write for an older record, and a crash or a failure at any step loses nothing"""
+    with contextlib.ExitStack() as stack:
+        cluster = stack.enter_context(Cluster(PROGRAMS, [f"127.0.0.1:{free_ports(1)[0]}"]))
+        (host,) = cluster.hosts
+        disk = stack.enter_context(Disk(host.directory / "disk", MEBIBYTES["btrfs"], "btrfs"))
+        stack.callback(host.kill)
+        host.state = disk.path / "state"
+        host.write_configuration()
+        cluster.prepare()
+        assert not copies_on_write(host), "init has created a record with copy-on-write"
+        host.start()
+        does(host, "wait-leader")
+        daemon = [host.programs / "electd", "--config", host.configuration]
+        new = host.state / ".record.new"
+        steps = [("ioctl", new), ("pwrite64", new), ("fdatasync", new), ("/^rename", None), ("fsync", host.state)]
+        for number, (call, path) in enumerate(steps):
+            does(host, "set", host.name, f"label=step={number}")
+            host.kill()
+            restore_from_a_backup(host)
+            killed = subprocess.run([*injecting(f"{call}:signal=KILL", path), *daemon], timeout=PATIENCE)
+            assert killed.returncode == -signal.SIGKILL and copies_on_write(host) == (call != "fsync"), call
+            host.start()
+            does(host, "wait-leader")
+            assert host.status()["leader_labels"] == {"step": str(number)} and not copies_on_write(host), call
+
+        host.kill()
+        again = subprocess.run([*injecting("fsync:signal=KILL", host.state), *daemon], timeout=PATIENCE)
+        assert again.returncode == -signal.SIGKILL, "a start relies on a rename that may not be durable"
+
+        restore_from_a_backup(host)
+        host.inside = [*injecting("pwrite64:error=ENOSPC", new), "--daemonize"]
+        host.start()
+        does(host, "wait-leader", inside=())
+        assert "cannot turn off copy-on-write" in host.journal and copies_on_write(host) and not new.exists()
 
 
 @pytest.mark.case

@@ -9,7 +9,7 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 
 if [ "$(id -u)" -eq 0 ]; then
-    Packaging/need.sh python3 iproute2 nftables e2fsprogs jq socat util-linux
+    Packaging/need.sh python3 iproute2 nftables e2fsprogs btrfs-progs strace jq socat util-linux
 fi
 # Only the download of a base image may use a proxy.
 export ELECTD_LAB_PROXY=${http_proxy:-}

@@ -21,6 +21,9 @@ public protocol StateDirectory: ~Copyable {
         durable: Bool
     ) throws(Failure)
 
+    /// Like `replace`, for a file that must stay writable on a full disk. It syncs only the file.
+    func replaceForOverwriting(_ name: String, with bytes: [UInt8], mode: UInt32) throws(Failure)
+
     func rename(_ name: String, to other: String) throws(Failure)
 
     func sync() throws(Failure)
@@ -92,20 +95,29 @@ extension StateDirectory where Self: ~Copyable {
     ) throws(Failure) -> RecordSlots<Hash> {
         invariant(record.id.number == 1, "a new record begins at \(record.id)")
         invariant(record.node.key == identity.publicKey, "the record of \(record.node)")
+        try replace(
+            StateFile.identity.name,
+            with: identity.encoded(hash),
+            mode: Identity.fileMode,
+            durable: true
+        )
+        try replaceRecord(with: record, hash)
+        try sync()
+        return RecordSlots(a: record.id, b: record.id)
+    }
+
+    /// Replaces the file of the record with a new one, whose two copies hold `record`. The caller
+    /// must sync the directory before anything depends on the new file.
+    public func replaceRecord<Hash: RecordHash>(
+        with record: Record,
+        _ hash: Hash.Type
+    ) throws(Failure) {
         let copy = RecordCopy.bytes(of: record, hash)
         var file = [UInt8](repeating: 0, count: RecordCopy.fileLength)
         for side in RecordSide.allCases {
             file.replaceSubrange(side.offset..<side.offset + copy.count, with: copy)
         }
-        let mode = Identity.fileMode
-        try replace(
-            StateFile.identity.name,
-            with: identity.encoded(hash),
-            mode: mode,
-            durable: true
-        )
-        try replace(StateFile.record.name, with: file, mode: mode, durable: true)
-        return RecordSlots(a: record.id, b: record.id)
+        try replaceForOverwriting(StateFile.record.name, with: file, mode: Identity.fileMode)
     }
 
     /// Renames the files of a lost identity so that an operator can examine them, and returns the

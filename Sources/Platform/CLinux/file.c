@@ -5,8 +5,11 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/fs.h>
+#include <linux/magic.h>
 #include <stdio.h>
 #include <sys/file.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
@@ -111,6 +114,22 @@ int clinux_is_in_memory(int fd) {
     if (fstatfs(fd, &system) != 0) return -errno;
     // tmpfs and ramfs (linux/magic.h).
     return system.f_type == 0x01021994 || (uint32_t)system.f_type == 0x858458f6;
+}
+
+int clinux_copies_on_write(int fd) {
+    struct statfs system;
+    if (fstatfs(fd, &system) != 0) return -errno;
+    if ((uint32_t)system.f_type != BTRFS_SUPER_MAGIC) return -ENOTSUP;
+    int flags;
+    return ioctl(fd, FS_IOC_GETFLAGS, &flags) < 0 ? -errno : !(flags & FS_NOCOW_FL);
+}
+
+int clinux_disable_copy_on_write(int fd) {
+    int flags;
+    if (ioctl(fd, FS_IOC_GETFLAGS, &flags) < 0) return -errno;
+    // The file may have inherited these from its directory, and Btrfs refuses the combination.
+    flags = (flags & ~(FS_COMPR_FL | FS_NOCOMP_FL)) | FS_NOCOW_FL;
+    return ioctl(fd, FS_IOC_SETFLAGS, &flags) < 0 ? -errno : 0;
 }
 
 int clinux_map(int fd, size_t count, int writable, void **mapping) {

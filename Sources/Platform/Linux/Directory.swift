@@ -126,6 +126,28 @@ public struct Directory: ~Copyable, Sendable {
         if durable { try sync() }
     }
 
+    /// Atomically replaces a file with one that can be overwritten even on a full disk. The file is
+    /// synced, but the directory is not.
+    public func replaceForOverwriting(
+        _ name: String,
+        with bytes: [UInt8],
+        mode: UInt32
+    ) throws(SystemError) {
+        do throws(SystemError) {
+            let file = try createTemporary(name, mode: mode)
+            // This works only while the file is empty. A zoned device refuses it, but is still usable.
+            if file.copiesOnWrite == true {
+                _ = clinux_disable_copy_on_write(file.descriptor.rawValue)
+            }
+            try file.write(bytes, at: 0)
+            try file.sync()
+            try commitTemporary(name)
+        } catch {
+            try? removeIfPresent(temporaryName(name))
+            throw error
+        }
+    }
+
     public func rename(_ name: String, to other: String) throws(SystemError) {
         let renamed = unsafe clinux_rename(owned.number, name, other)
         try checked(renamed, "rename", "\(path(of: name)) to \(other)")

@@ -262,10 +262,11 @@ def _asked(file, request, number):
 
 
 class Disk:
-    """A disk for one host: a file with ext4 in it, behind a loop device."""
+    """A disk for one host: a file with ext4 or Btrfs in it, behind a loop device."""
 
-    def __init__(self, path, mebibytes=16):
-        need("mount", "umount", "losetup", "mkfs.ext4")
+    def __init__(self, path, mebibytes=16, kind="ext4"):
+        need("mount", "umount", "losetup", f"mkfs.{kind}")
+        self._format = {"ext4": ["mkfs.ext4", "-q", "-b", "4096"], "btrfs": ["mkfs.btrfs", "-q"]}[kind]
         self.path = path
         self._image = path.with_name(path.name + ".image")
         self._mebibytes = mebibytes
@@ -274,7 +275,7 @@ class Disk:
         self.path.mkdir(parents=True, exist_ok=True)
         with open(self._image, "wb") as image:
             image.truncate(self._mebibytes << 20)
-        command("mkfs.ext4", "-q", "-b", "4096", str(self._image))
+        command(*self._format, str(self._image))
         try:
             self.mount()
         except OSError as error:

@@ -83,7 +83,13 @@ struct OpenedState: ~Copyable {
         do throws(SystemError) {
             let file = try directory.open(StateFile.record.name, .readWrite)
             record = try file.renew(record, &slots)
-            recordFile = RecordFile(file, slots)
+            if let copiesOnWrite = file.copiesOnWrite {
+                if copiesOnWrite { warnings += Self.convert(record, in: directory) }
+                // An earlier process may have been killed right after its conversion. A power cut
+                // would then bring the old file back, without the votes of this run.
+                try directory.sync()
+            }
+            recordFile = RecordFile(try directory.open(StateFile.record.name, .readWrite), slots)
         } catch {
             throw .refused(error, "the state directory must be writable, and nothing was started")
         }
@@ -95,6 +101,22 @@ struct OpenedState: ~Copyable {
         self.key = key
         self.warnings = warnings
         wasEmpty = !hasRecord && warnings.isEmpty
+    }
+
+    /// Moves a record on Btrfs into a file without copy-on-write, and returns a warning if it cannot.
+    /// Records of earlier releases need this, and so do those that were restored from a backup.
+    ///
+    /// Both files hold the same record, so a crash may leave either of them.
+    private static func convert(_ record: Record, in directory: borrowing Directory) -> [String] {
+        do throws(SystemError) {
+            try directory.replaceRecord(with: record, SHA256Digest.self)
+            return []
+        } catch {
+            return [
+                "\(error): cannot turn off copy-on-write for the record, so a full disk would end "
+                    + "electd; the next start tries again"
+            ]
+        }
     }
 
     private static func open(_ path: String) throws(Failure) -> Directory {
