@@ -107,21 +107,28 @@ int clinux_reap(int *status, int *was_killed) {
     return pid;
 }
 
-// Parses `PID (NAME) STATE PARENT GROUP ...`; the name may contain blanks and brackets.
-static int read_process(int proc, const char *number, struct clinux_process *process) {
-    char path[32], text[512];
-    snprintf(path, sizeof path, "%.10s/stat", number);
-    int fd = openat(proc, path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0) return 0;
-    ssize_t count = read(fd, text, sizeof text - 1);
+enum { stat_length = 1024 };
+
+// Reads `PID (NAME) STATE PARENT GROUP ...` into `text`, and returns what follows the name, which may
+// contain blanks and brackets. The result is empty if the process has ended or is hidden.
+static const char *read_stat(int pid, char text[stat_length]) {
+    char path[32];
+    snprintf(path, sizeof path, "/proc/%d/stat", pid);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) return "";
+    ssize_t count = read(fd, text, stat_length - 1);
     close(fd);
-    if (count <= 0) return 0;
-    text[count] = 0;
-    const char *rest = strrchr(text, ')');
-    if (rest == NULL || sscanf(rest + 1, " %*c %d %d", &process->parent, &process->group) != 2)
-        return 0;
-    process->pid = atoi(number);
-    return 1;
+    text[count < 0 ? 0 : count] = 0;
+    const char *name_end = strrchr(text, ')');
+    return name_end == NULL ? "" : name_end + 1;
+}
+
+int64_t clinux_start_time(int pid) {
+    char text[stat_length];
+    const char *field = read_stat(pid, text);
+    // It is the 20th field after the name: proc(5).
+    for (int skipped = 0; skipped < 19 && *field; skipped++) field += 1 + strcspn(field + 1, " ");
+    return *field ? atoll(field) : -ESRCH;
 }
 
 int clinux_processes(struct clinux_process *processes, int capacity) {
@@ -129,9 +136,11 @@ int clinux_processes(struct clinux_process *processes, int capacity) {
     if (proc == NULL) return -errno;
     int count = 0;
     for (struct dirent *entry; (entry = readdir(proc)) != NULL;) {
-        struct clinux_process found;
+        struct clinux_process found = {.pid = atoi(entry->d_name)};
+        char text[stat_length];
         if (entry->d_name[0] < '1' || entry->d_name[0] > '9') continue;
-        if (!read_process(dirfd(proc), entry->d_name, &found)) continue;
+        if (sscanf(read_stat(found.pid, text), " %*c %d %d", &found.parent, &found.group) != 2)
+            continue;
         if (count < capacity) processes[count] = found;
         count++;
     }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+package import ElectTypes
 import SystemPackage
 
 /// One lifetime of a control group of cgroup v2. The kernel removes only empty groups, so a group
@@ -13,8 +14,20 @@ package struct ControlGroup {
 
     /// The path of this process's group, such as `/system.slice/cron.service`.
     package static var ownPath: String? {
-        let lines = FileSystem.lines(ofRegularFile: "/proc/self/cgroup")
-        return lines.first { $0.hasPrefix("0::") }.map { String($0.dropFirst(3).dropLast()) }
+        lines(of: nil).first { $0.hasPrefix("0::") }.map { String($0.dropFirst(3)) }
+    }
+
+    /// The names of the groups around a process, outermost first, in all hierarchies. They include
+    /// its systemd unit. The default is this process.
+    package static func units(around process: Int32? = nil) -> [UnitName] {
+        lines(of: process).flatMap { line in
+            line.split(separator: "/").dropFirst().map { UnitName(controlGroup: String($0)) }
+        }
+    }
+
+    private static func lines(of process: Int32?) -> [Substring] {
+        ProcessFiles.text("cgroup", of: process?.description ?? "self")?.split(separator: "\n")
+            ?? []
     }
 
     private static var ownNamespace: String? { SymbolicLink.target(of: "/proc/self/ns/cgroup") }

@@ -11,7 +11,7 @@ package enum CurrentProcess {
 
     /// The parent, its parent and so on, as far as /proc shows them.
     package static var ancestors: [Int32] {
-        sequence(first: parent) { ProcessStatus.ancestry(of: $0)?.parent }.filter { $0 > 0 }
+        sequence(first: parent) { ProcessFiles(of: $0)?.parent }.filter { $0 > 0 }
     }
 
     /// The command line with a NUL after each argument. A `String` would replace invalid UTF-8.

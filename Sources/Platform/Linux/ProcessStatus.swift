@@ -18,15 +18,10 @@ package struct ProcessStatus: Equatable, Sendable {
 
     /// Returns nil if the thread has ended or is hidden.
     package init?(of thread: Int32) {
-        guard let bytes = try? File.contents("/proc/\(thread)/status", limit: 1 << 20) else {
-            return nil
-        }
-        let lines = String(decoding: bytes, as: UTF8.self).split(separator: "\n")
-        func value(_ key: String) -> String {
-            String(lines.first { $0.hasPrefix("\(key):\t") }?.dropFirst(key.count + 2) ?? "")
-        }
+        guard let files = ProcessFiles(of: thread) else { return nil }
+        let value: (String) -> String = files.value
         process = Int32(value("Tgid")) ?? thread
-        parent = Int32(value("PPid")) ?? 0
+        parent = files.parent
         // Keep only printable ASCII, because a process can put terminal control codes into its
         // name.
         name = value("Name").filter { (" "..."~").contains($0) }
@@ -41,32 +36,13 @@ package struct ProcessStatus: Equatable, Sendable {
     /// Whether a process has this ID, even one that /proc hides from this user.
     package static func exists(_ process: Int32) -> Bool { kill(process, 0) == 0 || errno == EPERM }
 
-    /// Reads only the parent and the session, for callers that examine thousands of processes before
-    /// a deadline. Returns nil if the process has ended or is hidden.
-    package static func ancestry(of process: Int32) -> (parent: Int32, session: Int32)? {
-        guard let bytes = try? File.contents("/proc/\(process)/status", limit: 1 << 20) else {
-            return nil
-        }
-        let text = String(decoding: bytes, as: UTF8.self)
-        // Splitting the text into lines of characters would cost far more than reading it.
-        func number(after label: String) -> Int32 {
-            unsafe text.withCString { start in
-                guard let line = unsafe strstr(start, label) else { return 0 }
-                return unsafe atoi(line + label.utf8.count)
-            }
-        }
-        return (number(after: "\nPPid:"), number(after: "\nNSsid:"))
-    }
-
     /// Names a process for the rest of this boot, even after its ID has been reused.
     package static func uniqueName(of process: Int32) -> String? {
-        guard Children.areVisibleInProc,
-            let namespace = SymbolicLink.target(of: "/proc/self/ns/pid"),
-            let bytes = try? File.contents("/proc/\(process)/stat", limit: 4096),
-            let afterName = bytes.split(separator: UInt8(ascii: ")")).last,
-            let startTime = afterName.split(separator: UInt8(ascii: " ")).dropFirst(19).first
+        let startTime: Int64 = clinux_start_time(process)
+        guard Children.areVisibleInProc, startTime >= 0,
+            let namespace = SymbolicLink.target(of: "/proc/self/ns/pid")
         else { return nil }
-        return "\(namespace) \(process) \(String(decoding: startTime, as: UTF8.self))"
+        return "\(namespace) \(process) \(startTime)"
     }
 
     /// The process group; nil if the process has ended.

@@ -165,26 +165,20 @@ struct DoctorHereTests {
     }
 
     private func process(
-        uid: Int = 990,
-        noNewPrivileges: Int = 1,
-        locked: Int = 0,
-        files: String = "8192",
+        uid: UInt32 = 990,
+        mayGainPrivileges: Bool = false,
+        isSwappable: Bool = true,
+        files: Int? = 8192,
         oomScoreAdjustment: Int = -900,
-        policy: Int = 0
+        isRealTime: Bool = false
     ) -> [String] {
         let snapshot = ProcessSnapshot(
-            status: """
-                Name:\telectd
-                Uid:\t\(uid)\t\(uid)\t\(uid)\t\(uid)
-                VmLck:\t    \(locked) kB
-                NoNewPrivs:\t\(noNewPrivileges)
-                """,
-            limits: """
-                Limit                     Soft Limit           Hard Limit           Units
-                Max open files            \(files)                 1048576              files
-                """,
+            users: [uid, uid, uid, uid],
+            mayGainPrivileges: mayGainPrivileges,
+            isSwappable: isSwappable,
+            openFiles: files,
             oomScoreAdjustment: oomScoreAdjustment,
-            policy: policy
+            hasRealTimePriority: isRealTime
         )
         return codes(snapshot.examined())
     }
@@ -193,12 +187,12 @@ struct DoctorHereTests {
     func processFindings() {
         #expect(process() == [])
         #expect(process(uid: 0) == ["process-root"])
-        #expect(process(noNewPrivileges: 0) == ["process-privileges"])
-        #expect(process(files: "4351") == ["process-files"])
-        #expect(process(files: "4864") == [])
-        #expect(process(files: "unlimited") == [])
-        #expect(process(policy: 2) == ["process-swappable"])
-        #expect(process(locked: 9000, policy: 2) == [])
+        #expect(process(mayGainPrivileges: true) == ["process-privileges"])
+        #expect(process(files: 4351) == ["process-files"])
+        #expect(process(files: 4864) == [])
+        #expect(process(files: nil) == [])
+        #expect(process(isRealTime: true) == ["process-swappable"])
+        #expect(process(isSwappable: false, isRealTime: true) == [])
         #expect(process(oomScoreAdjustment: 0) == [])
         #expect(process(oomScoreAdjustment: 500) == ["process-expendable"])
     }
@@ -206,7 +200,10 @@ struct DoctorHereTests {
     @Test("the snapshot of a process is read from /proc")
     func ownProcess() throws {
         let snapshot = try #require(ProcessSnapshot(of: getpid()))
-        #expect(snapshot.policy == Int(sched_getscheduler(0)))
+        #expect(
+            snapshot.hasRealTimePriority == [SCHED_FIFO, SCHED_RR].contains(sched_getscheduler(0))
+        )
+        #expect(snapshot.openFiles != nil)
         #expect(snapshot.examined().summary == "electd runs as user \(geteuid())")
         #expect(ProcessSnapshot(of: -1) == nil)
     }

@@ -214,6 +214,9 @@ struct clinux_process {
 // Returns how many processes /proc shows, and writes the first `capacity`.
 int clinux_processes(struct clinux_process *processes, int capacity);
 
+// Returns when the process started, in clock ticks since the boot.
+int64_t clinux_start_time(int pid);
+
 int clinux_has_child_in(int group);
 // Kills and reaps children without /proc, by trying each process ID.
 void clinux_kill_children(void);

@@ -15,10 +15,7 @@ struct GroupSignals {
 
     /// Returns whether the group got this signal, which electctl has just received.
     mutating func wasSentToGroup(_ signal: Int32) -> Bool {
-        if let old = sleeper, let status = HostProbe.file("/proc/\(old)/status"),
-            let seen = HostProbe.value("ShdPnd", in: status).flatMap({ UInt64($0, radix: 16) }),
-            seen != 0
-        {
+        if let old = sleeper, let seen = ProcessFiles(of: old)?.pendingSignals, seen != 0 {
             pending |= seen
             sleeper = Self.startSleeper()
             Signals.send(SIGKILL, to: old)

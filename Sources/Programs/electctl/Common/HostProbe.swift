@@ -44,12 +44,9 @@ enum HostProbe {
         return fields.flatMap { $0.count > 2 ? UInt32($0[2]) : nil }
     }
 
-    /// Finds `Key: value` or `Key=value`, as /proc and systemctl print them.
-    static func value(_ key: String, in text: String, _ separator: Character = ":") -> String? {
-        for line in text.split(separator: "\n") where line.hasPrefix("\(key)\(separator)") {
-            let rest = line.dropFirst(key.count + 1)
-            return String(rest.drop { $0 == " " || $0 == "\t" })
-        }
-        return nil
+    /// Finds `Key=value`, as systemctl prints it.
+    static func value(_ key: String, in text: String) -> String? {
+        let line = text.split(separator: "\n").first { $0.hasPrefix("\(key)=") }
+        return line.map { String($0.dropFirst(key.count + 1)) }
     }
 }

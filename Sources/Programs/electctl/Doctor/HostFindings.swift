@@ -179,11 +179,12 @@ struct TimingSnapshot {
 
 /// What /proc says about the daemon's process.
 struct ProcessSnapshot {
-    var status: String
-    var limits: String
+    var users: [UInt32]
+    var mayGainPrivileges: Bool
+    var isSwappable: Bool
+    var openFiles: Int?
     var oomScoreAdjustment: Int
-    /// The scheduling policy from /proc/PID/stat, where 1 is SCHED_FIFO and 2 is SCHED_RR.
-    var policy: Int
+    var hasRealTimePriority: Bool
 
     /// Looks for privileges and resource limits that are unsuitable for production. Missing hardening
     /// is only a remark, because it is normal for a daemon that was started by hand.
@@ -192,15 +193,14 @@ struct ProcessSnapshot {
             "in production, use the packaged service, which prevents this: "
             + "\(command: "systemctl enable --now electd")"
         var findings: [Finding] = []
-        let users = HostProbe.value("Uid", in: status)?.split(separator: "\t") ?? []
-        if users.contains("0") {
+        if users.contains(0) {
             findings.addRemark(
                 "process-root",
                 "electd runs as root, but does not need these privileges",
                 remedy: useService
             )
         }
-        if HostProbe.value("NoNewPrivs", in: status) == "0" {
+        if mayGainPrivileges {
             findings.addRemark(
                 "process-privileges",
                 "electd runs without a sandbox and may gain privileges",
@@ -216,8 +216,7 @@ struct ProcessSnapshot {
                     "restart electd with LimitNOFILE=8192 in its unit's [Service], or after 'ulimit -n 8192'"
             )
         }
-        let locked = HostProbe.value("VmLck", in: status)?.split(separator: " ").first
-        if policy == 1 || policy == 2, locked == "0" {
+        if hasRealTimePriority, isSwappable {
             findings.addFault(
                 "process-swappable",
                 "electd has a real-time priority, but its memory is not locked, so swapping can "
@@ -235,28 +234,18 @@ struct ProcessSnapshot {
         let user = users.first.map { "electd runs as user \($0)" } ?? "unknown user"
         return Examination("process", summary: user, findings)
     }
-
-    private var openFiles: Int? {
-        let line = limits.split(separator: "\n").first { $0.hasPrefix("Max open files") }
-        let words = line?.split(separator: " ") ?? []
-        return words.count > 3 ? Int(words[3]) : nil
-    }
 }
 
 extension ProcessSnapshot {
     init?(of process: Int32) {
-        guard let status = HostProbe.file("/proc/\(process)/status"),
-            let limits = HostProbe.file("/proc/\(process)/limits"),
-            let adjustment = HostProbe.file("/proc/\(process)/oom_score_adj"),
-            let stat = HostProbe.file("/proc/\(process)/stat")
-        else { return nil }
-        // The name in brackets may contain anything. The policy is the 39th word after it: proc(5).
-        let words = stat[(stat.lastIndex(of: ")") ?? stat.startIndex)...].split(separator: " ")
+        guard let files = ProcessFiles(of: process) else { return nil }
         self.init(
-            status: status,
-            limits: limits,
-            oomScoreAdjustment: Int(adjustment) ?? 0,
-            policy: words.count > 39 ? Int(words[39]) ?? 0 : 0
+            users: files.users,
+            mayGainPrivileges: files.mayGainPrivileges,
+            isSwappable: files.isSwappable,
+            openFiles: files.openFilesLimit,
+            oomScoreAdjustment: files.oomScoreAdjustment,
+            hasRealTimePriority: files.hasRealTimePriority
         )
     }
 }

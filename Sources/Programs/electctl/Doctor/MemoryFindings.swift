@@ -9,15 +9,12 @@ import VirtualIP
 struct MemorySnapshot {
     private static let daemonName = "electd"
 
-    /// `status` is the text of /proc/PID/status.
-    var processes: [(name: String, process: Int32, status: String)]
+    var processes: [(name: String, process: Int32, isSwappable: Bool)]
 
     /// Reports the processes whose memory is not locked; nil if there was no process to examine.
     func examined() -> Examination? {
         guard !processes.isEmpty else { return nil }
-        let unlocked = processes.filter {
-            HostProbe.value("VmLck", in: $0.status)?.split(separator: " ").first == "0"
-        }
+        let unlocked = processes.filter(\.isSwappable)
         let findings = unlocked.map {
             let risk =
                 $0.name == Self.daemonName
@@ -56,7 +53,7 @@ struct MemorySnapshot {
         }
         return MemorySnapshot(
             processes: named.compactMap { name, process in
-                HostProbe.file("/proc/\(process)/status").map { (name, process, $0) }
+                ProcessFiles(of: process).map { (name, process, $0.isSwappable) }
             }
         )
     }

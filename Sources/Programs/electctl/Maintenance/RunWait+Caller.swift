@@ -18,10 +18,7 @@ extension RunWait {
 
 extension ScheduledRun {
     fileprivate var containsThisProcess: Bool {
-        if isService {
-            let groups = HostProbe.file("/proc/self/cgroup") ?? ""
-            return groups.split { $0 == "/" || $0 == "\n" }.contains { $0 == name }
-        }
+        if isService { return ControlGroup.units().contains(UnitName(name)) }
         return CurrentProcess.ancestors.contains { UInt64($0) == id }
     }
 }

@@ -39,10 +39,7 @@ struct MainProcessWatch {
     }
 
     private static func scope(of process: Int32, outside unit: UnitName) -> UnitName? {
-        let paths = contents(of: "/proc/\(process)/cgroup") ?? ""
-        let units = paths.split { $0 == "/" || $0 == "\n" }.map {
-            UnitName(controlGroup: String($0))
-        }
+        let units: [UnitName] = ControlGroup.units(around: process)
         guard !units.contains(unit) else { return nil }
         // Ignore systemd's own scope, where every new service process spends a moment.
         return units.last { $0.kind == .scope && $0 != "init.scope" }
@@ -52,7 +49,7 @@ struct MainProcessWatch {
 extension MovedProcesses.Process {
     /// Returns nil if the process has ended.
     init?(reading id: Int32) {
-        guard let ancestry = ProcessStatus.ancestry(of: id) else { return nil }
-        self.init(id: id, parent: ancestry.parent, session: ancestry.session)
+        guard let files = ProcessFiles(of: id) else { return nil }
+        self.init(id: id, parent: files.parent, session: files.session)
     }
 }
