@@ -20,7 +20,7 @@ extension World {
         jobHistory.protectedHost = nil
         repairAllHosts()
         if waive(.noProgramCrash, if: !canElect || possibleLeaders.count < 2) { return }
-        // Without `Program=`, a failback would return the job to the host whose program is gone.
+        // A failback that is still due would move the job during the trial.
         for host in possibleLeaders {
             submit(.set(name: host.node.name, MemberChange(priority: 1)), to: leader)
         }
