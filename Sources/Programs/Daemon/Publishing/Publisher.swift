@@ -119,8 +119,7 @@ struct Publisher: ~Copyable {
     }
 
     func recordRestart(at now: Instant) {
-        // COMPAT(0.9.3): after a downgrade, the next daemon would leave the revision as it is.
-        page.statusRevision = 0
+        clearRevision()
         page.recordRestart(at: now)
     }
 
@@ -128,5 +127,9 @@ struct Publisher: ~Copyable {
         page.close(after: published, at: now)
         published = .unsure
         _ = write(status, at: now)
+        clearRevision()
     }
+
+    /// COMPAT(0.9.3): after a downgrade, the next daemon would leave the revision as it is.
+    private func clearRevision() { page.statusRevision = 0 }
 }
