@@ -43,12 +43,14 @@ struct UnitText {
         ["1", "yes", "y", "true", "t", "on"].contains(self[key]?.lowercased())
     }
 
-    /// The words of all assignments to a list of dependencies. An empty assignment resets the list
-    /// only for the keys of `[Install]`, such as `WantedBy=`.
+    /// The words of all assignments to a list of dependencies. Only the keys of `[Install]`, such as
+    /// `WantedBy=`, allow quotes, and let an empty assignment reset the list.
     func words(_ key: String) -> [String] {
         guard let all = values[key] else { return [] }
-        let reset = key.hasSuffix("By") ? all.lastIndex(of: "") : nil
-        return all[(reset ?? 0)...].flatMap(\.words)
+        guard key.hasSuffix("By") else { return all.flatMap(\.words) }
+        return all[(all.lastIndex(of: "") ?? 0)...].flatMap {
+            $0.filter { !"\"'".contains($0) }.words
+        }
     }
 
     /// The words of a list of dependencies, up to the comment on each line.
