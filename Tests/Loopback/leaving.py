@@ -59,14 +59,18 @@ def leave_reads_a_file_from_windows(encoding: str, newline: str) -> None:
     with new_hosts() as (host, _, _):
         set_up(host, "create prdo")
         host.kill()
-        text = host.configuration.read_text().replace("Name=", "Name = \\\n  ") + "[Switch]\nFence=db.service\n"
+        text = host.configuration.read_text().replace("Name=", "Name = \\\n  ").replace("=30s", '="30s"')
+        text += "[Switch]\nFence=db.service\n"
         saved = text.replace("\n", newline).encode(encoding)
         host.configuration.write_bytes(saved)
         run(host, "leave --force --yes")
         assert host.configuration.with_name(f"{host.configuration.name}.left.1").read_bytes() == saved
         kept = [line for line in host.configuration.read_text().splitlines() if line and line[0] not in "#["]
         assert kept == ["Fence=db.service"]
+        (drop_in := host.configuration.with_name(f"{host.configuration.name}.d") / "setup.conf").parent.mkdir()
+        drop_in.write_bytes(f"[Node]{newline}Label=site=Zürich{newline}".encode(encoding))
         assert "is a voter of prod" in set_up(host, "create prod").stderr
+        assert host.status()["members"][0]["labels"] == {"site": "Zürich"}, "create has damaged the drop-in"
 
 
 @pytest.mark.case

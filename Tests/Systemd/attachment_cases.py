@@ -97,6 +97,22 @@ def installers_refuse_the_same_units() -> None:
 
 
 @pytest.mark.case
+def files_in_utf_16() -> None:
+    """the configuration, the key and the target's drop-in can be saved as UTF-16, also for the services' sandboxes"""
+    leader = fleet.ready()
+    machine = fleet.others(leader)[0]
+    machine.write(f"{UNITS}/app.service", PACKAGED)
+    machine.write(f"{UNITS}/{TARGET}.d/app.conf", "[Unit]\nWants=app.service\n")
+    for name in ("/etc/electd/electd.conf", "/etc/electd/cluster.key", f"{UNITS}/{TARGET}.d/app.conf"):
+        machine.file(name).write_text(machine.file(name).read_text(), encoding="utf-16", newline="\r\n")
+    everywhere("cat /etc/electd/electd.conf | electd --check-config --config /dev/stdin", [machine])
+    machine.reboot()
+    eventually("it follows", lambda: status(machine).get("role") == "follower")
+    electctl(leader, f"transfer --to {machine.name}")
+    runs_on(machine, "app.service")
+
+
+@pytest.mark.case
 def unit_with_a_backslash_is_listed_once() -> None:
     """the doctor lists a unit under its own name, although `systemctl show` quotes that name"""
     unit = r"backup@srv-my\x2ddata.service"

@@ -49,25 +49,24 @@ extension ClusterKey {
 
     private static func all(in file: String, checksMode: Bool) throws(KeyFileError) -> [ClusterKey]
     {
-        let contents: [UInt8]
+        let text: String
         do {
             let opened = try File.open(file)
             let status = try opened.status()
             let mode = status.permissions.rawValue
             if status.type != .regular { throw KeyFileError.notAFile }
             if checksMode, mode & 0o077 != 0 { throw KeyFileError.tooOpen(mode) }
-            contents = try opened.readToEnd(limit: 4096)
+            text = try TextFile(opened, limit: 4096).text
         } catch let error as SystemError {
             throw .system(error.errno)
         } catch {
             throw error as? KeyFileError ?? .system(.ioError)
         }
-        return try all(contents: contents)
+        return try all(text: text)
     }
 
-    private static func all(contents: [UInt8]) throws(KeyFileError) -> [ClusterKey] {
-        let text = utf8(contents) ?? contents
-        let words = text.split { " \t\n\r".utf8.contains($0) }
+    private static func all(text: String) throws(KeyFileError) -> [ClusterKey] {
+        let words = text.utf8.split { " \t\n\r".utf8.contains($0) }
         if words.isEmpty { throw .wrongLength(0) }
         var keys: [ClusterKey] = []
         for word in words {

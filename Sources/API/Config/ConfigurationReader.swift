@@ -259,7 +259,7 @@ extension Configuration {
         let main = path ?? Configuration.defaultPath
         var files: [ConfigurationText] = []
         do {
-            files.append(ConfigurationText(try contents(of: main), file: main))
+            files.append(try ConfigurationText(path: main))
         } catch {
             let isOptional = clusterName != nil || main == Self.defaultPath && !variables.isEmpty
             guard isOptional, error == .noSuchFileOrDirectory else {
@@ -268,7 +268,7 @@ extension Configuration {
         }
         for file in try dropIns(of: main) {
             do {
-                files.append(ConfigurationText(try contents(of: file), file: file))
+                files.append(try ConfigurationText(path: file))
             } catch {
                 throw ConfigurationError(file: file, message(error, isDefault: false))
             }
@@ -289,14 +289,9 @@ extension Configuration {
         file: String = "electd.conf",
         hostName: String
     ) throws(ConfigurationError) {
-        let settings = ConfigurationText(Array(text.utf8), file: file)
+        let settings = ConfigurationText(text, file: file)
         self = try ConfigurationReader.read([settings], main: file, hostName: hostName)
     }
-}
-
-/// Reads a configuration file. The limit stops a path that names a device or a log by mistake.
-func contents(of path: String, limit: Int = 1 << 20) throws(Errno) -> [UInt8] {
-    do { return try File.contents(ofFileOrPipe: path, limit: limit) } catch { throw error.errno }
 }
 
 private func message(_ error: Errno, isDefault: Bool) -> String {

@@ -3,6 +3,8 @@
 // The assignments of electd.conf, without the meaning of their keys.
 
 import ElectTypes
+import Linux
+import SystemPackage
 
 /// A line `Key=value`. The lines of a continued value are joined by one space.
 struct Assignment: Equatable {
@@ -25,10 +27,13 @@ struct ConfigurationText {
     private(set) var sections: [SectionHeader] = []
     private(set) var problems: [ConfigurationProblem] = []
 
-    init(_ bytes: [UInt8], file: String) {
-        let bytes: [UInt8] = utf8(bytes) ?? bytes
-        let isValid: Bool = String(validating: bytes, as: UTF8.self) != nil
-        self.init(String(decoding: bytes, as: UTF8.self), file: file, isValid: isValid)
+    init(path: String) throws(Errno) {
+        do {
+            let saved = try TextFile(path: path)
+            self.init(saved.text, file: path, isValid: saved.isValid)
+        } catch {
+            throw error.errno
+        }
     }
 
     /// - Parameter isValid: false if each U+FFFD stands for bytes that are not text.
@@ -182,18 +187,3 @@ private func isSeparator(_ character: Character) -> Bool { isBlank(character) ||
 private func isQuote(_ character: Character) -> Bool { character == "\"" || character == "'" }
 
 private func isCommentMark(_ character: Character) -> Bool { character == "#" || character == ";" }
-
-/// Returns the text as UTF-8, without a byte order mark. Some editors save UTF-16, which begins
-/// with such a mark. Returns nil if the text after it is not valid.
-func utf8(_ bytes: [UInt8]) -> [UInt8]? {
-    if bytes.starts(with: [0xEF, 0xBB, 0xBF]) { return Array(bytes.dropFirst(3)) }
-    let isLittle = bytes.starts(with: [0xFF, 0xFE])
-    guard isLittle || bytes.starts(with: [0xFE, 0xFF]) else { return bytes }
-    guard bytes.count % 2 == 0 else { return nil }
-    let units = stride(from: 2, to: bytes.count, by: 2).map { index in
-        let first = UInt16(bytes[index])
-        let second = UInt16(bytes[index + 1])
-        return isLittle ? second << 8 | first : first << 8 | second
-    }
-    return String(validating: units, as: UTF16.self).map { Array($0.utf8) }
-}

@@ -11,9 +11,11 @@ package struct TextFile {
     package let text: String
     let isValid: Bool
 
+    /// Reads a file, or a pipe such as `<(command)` of a shell.
+    ///
     /// - Parameter limit: stops a path that names a device or a log by mistake.
     package init(path: String, limit: Int = 1 << 20) throws(SystemError) {
-        try self.init(File.open(path), limit: limit)
+        try self.init(File.open(fileOrPipe: path, limit: limit), limit: limit)
     }
 
     init(_ file: borrowing File, limit: Int) throws(SystemError) {

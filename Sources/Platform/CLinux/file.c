@@ -60,6 +60,11 @@ int clinux_open(int directory, const char *path, int flags, uint32_t mode) {
     return open_at(directory, path, how, mode);
 }
 
+int clinux_open_in_memory(void) {
+    int fd = memfd_create("electd", MFD_CLOEXEC);
+    return fd < 0 ? -errno : fd;
+}
+
 // Linux frees the number even if close(2) fails with EINTR, so never close again.
 void clinux_close(int fd) { (void)close(fd); }
 

@@ -46,13 +46,15 @@ public struct File: ~Copyable, Sendable {
         return try file.contents(limit: limit)
     }
 
-    /// Reads a file or a pipe, such as `<(command)` of a shell. For a pipe, it waits for the
-    /// writer.
-    package static func contents(ofFileOrPipe path: String, limit: Int) throws(SystemError)
-        -> [UInt8]
-    {
-        let file = try OwnedDescriptor.open(path, CLINUX_MAY_BE_PIPE, path: path)
-        return try File(file, path: path).readToEnd(limit: limit)
+    /// Opens a file, or a pipe such as `<(command)` of a shell. For a pipe, it waits for the writer,
+    /// and returns a regular file with the same bytes. Throws `EFBIG` if those exceed `limit`.
+    package static func open(fileOrPipe path: String, limit: Int) throws(SystemError) -> File {
+        let file = File(try OwnedDescriptor.open(path, CLINUX_MAY_BE_PIPE, path: path), path: path)
+        if try file.status().type == .regular { return file }
+        let memory = OwnedDescriptor(try checked(clinux_open_in_memory(), "copy", path))
+        let copy = File(memory, path: path)
+        try copy.write(file.readToEnd(limit: limit), at: 0)
+        return copy
     }
 
     /// Reads sequentially, which works for files that have no offsets too.

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import Foundation
 import Testing
 
 @testable import Config
@@ -8,7 +9,23 @@ import Testing
 @Suite("the text format of electd.conf")
 struct ConfigurationTextTests {
     private func read(_ text: String) -> ConfigurationText {
-        ConfigurationText(Array(text.utf8), file: "a.conf")
+        ConfigurationText(text, file: "a.conf")
+    }
+
+    private func read(saved bytes: [UInt8], throughPipe: Bool = false) throws -> ConfigurationText {
+        if throughPipe {
+            let pipe = Pipe()
+            try pipe.fileHandleForWriting.write(contentsOf: bytes)
+            try pipe.fileHandleForWriting.close()
+            defer { try? pipe.fileHandleForReading.close() }
+            return try ConfigurationText(
+                path: "/dev/fd/\(pipe.fileHandleForReading.fileDescriptor)"
+            )
+        }
+        let path: String = "/tmp/electd-text.\(UUID())"
+        try Data(bytes).write(to: URL(filePath: path))
+        defer { try? FileManager.default.removeItem(atPath: path) }
+        return try ConfigurationText(path: path)
     }
 
     private func values(_ text: String) -> [String] {
@@ -59,11 +76,8 @@ struct ConfigurationTextTests {
     }
 
     @Test("a comment can have any bytes, and a value any character")
-    func anyText() {
-        let latin = ConfigurationText(
-            Array("[S]\n# Z".utf8) + [0xFC] + "rich\nA=1".utf8,
-            file: "a.conf"
-        )
+    func anyText() throws {
+        let latin = try read(saved: Array("[S]\n# Z".utf8) + [0xFC] + "rich\nA=1".utf8)
         #expect(latin.problems.isEmpty && latin.assignments.map(\.key) == ["A"])
         #expect(values("[S]\n# a\u{2028}b\u{C}c\nA=\u{FFFD}") == ["3 S.A=\u{FFFD}"])
     }
@@ -99,17 +113,17 @@ struct ConfigurationTextTests {
     }
 
     @Test("bytes that are not text are reported")
-    func notText() {
-        let settings = ConfigurationText(Array("[S]\nA=".utf8) + [0xFF, 0x0A], file: "a.conf")
-        #expect(
-            settings.problems.map(\.description) == [
-                "a.conf:2: this line is not UTF-8 text: save the file as UTF-8"
-            ]
-        )
+    func notText() throws {
+        let problems = try read(saved: Array("[S]\nA=".utf8) + [0xFF, 0x0A]).problems
+        #expect(problems.map(\.place.line) == [2])
+        #expect(problems.map(\.message) == ["this line is not UTF-8 text: save the file as UTF-8"])
     }
 
-    @Test("files with UTF-16, no-break spaces or other line ends are read")
-    func encodings() {
+    @Test(
+        "files and pipes with UTF-16, no-break spaces or other line ends are read",
+        arguments: [false, true]
+    )
+    func encodings(throughPipe: Bool) throws {
         let text = "[S]\nA=1 \\\n\u{A0}2\u{A0}3\u{A0}\nB=é\n"
         let wanted = ["2 S.A=1 2 3", "4 S.B=é"]
         #expect(values(text) == wanted)
@@ -118,15 +132,28 @@ struct ConfigurationTextTests {
         let units = [0xFEFF] + Array(text.utf16)
         let big = units.flatMap { [UInt8($0 >> 8), UInt8($0 & 255)] }
         let little = units.flatMap { [UInt8($0 & 255), UInt8($0 >> 8)] }
-        for bytes in [big, little] {
-            let settings = ConfigurationText(bytes, file: "a.conf")
+        for bytes in [big, little, Array(text.utf8), [0xEF, 0xBB, 0xBF] + text.utf8] {
+            let settings = try read(saved: bytes, throughPipe: throughPipe)
             #expect(settings.assignments.map(\.value) == ["1 2 3", "é"])
             #expect(settings.problems.isEmpty)
         }
-        let odd = ConfigurationText(big + [0], file: "a.conf")
+        let odd = try read(saved: big + [0], throughPipe: throughPipe)
         #expect(
             odd.problems.first?.message == "this line is not UTF-8 text: save the file as UTF-8"
         )
+    }
+
+    @Test("a named pipe is read once, because a second opening would wait for another writer")
+    func namedPipe() throws {
+        let path: String = "/tmp/electd-pipe.\(UUID())"
+        try #require(unsafe mkfifo(path, 0o600) == 0)
+        defer { try? FileManager.default.removeItem(atPath: path) }
+        Thread.detachNewThread {
+            let writer: FileHandle? = FileHandle(forWritingAtPath: path)
+            try? writer?.write(contentsOf: "[S]\nA=é\n".data(using: .utf16) ?? Data())
+            try? writer?.close()
+        }
+        #expect(try ConfigurationText(path: path).assignments.map(\.value) == ["é"])
     }
 
     @Test("quotes keep white space inside an item")

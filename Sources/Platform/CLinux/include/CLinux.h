@@ -137,6 +137,8 @@ int clinux_open(int directory, const char *path, int flags, uint32_t mode);
 
 /// Opens an unnamed pipe for writing without blocking. Any other file gives EINVAL, and is not opened.
 int clinux_open_pipe(const char *path);
+// Creates a regular file in memory, without a name.
+int clinux_open_in_memory(void);
 void clinux_close(int fd);
 int clinux_sync_data(int fd);
 int clinux_sync(int fd);

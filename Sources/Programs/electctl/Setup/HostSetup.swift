@@ -239,7 +239,10 @@ struct HostSetup: ~Copyable {
             return
         }
         let path = hasFile ? files.dropIn : files.mainFile
-        var lines = [HostProbe.file(path) ?? SetupFiles.header]
+        let old: String =
+            try FileSystem.exists(path) ? TextFile(path: path).text : SetupFiles.header
+        var lines: [String] = LogicalLine.physicalLines(of: old).map { String($0) }
+        if lines.last == "" { lines.removeLast() }
         for section in ConfigurationKey.sections {
             let own = additions.filter { $0.key.section == section }
             if own.isEmpty { continue }

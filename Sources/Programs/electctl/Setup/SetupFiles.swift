@@ -140,7 +140,8 @@ struct SetupFiles {
         let all: [LogicalLine] = LogicalLine.all(in: file.text)
         let own: [LogicalLine] = all.filter { line in
             guard case .assignment(let key, let value) = line.content else { return false }
-            return Self.ownLines.contains(where: "\(key)=\(value)".hasPrefix)
+            let plain: String = "\(key)=\(value.drop(while: "\"'".contains))"
+            return Self.ownLines.contains(where: plain.hasPrefix)
         }
         var rest: [String] = zip(1..., LogicalLine.physicalLines(of: file.text))
             .filter { number, _ in !own.contains { $0.numbers.contains(number) } }
