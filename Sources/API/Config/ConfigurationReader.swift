@@ -47,7 +47,10 @@ struct ConfigurationReader {
         problems += file.problems
         for header in file.sections where !ConfigurationKey.sections.contains(header.name) {
             let known = list(ConfigurationKey.sections.map { "[\($0)]" })
-            report(header.place, "unknown section [\(header.name)]; the sections are \(known)")
+            report(
+                header.place,
+                "unknown section [\(header.name.visible)]; the sections are \(known)"
+            )
         }
         for assignment in file.assignments {
             guard ConfigurationKey.sections.contains(assignment.section) else { continue }
@@ -61,7 +64,7 @@ struct ConfigurationReader {
                         + sameName.map { "[\($0.section)]" }.joined(separator: " or ")
                 report(
                     assignment.place,
-                    "unknown key \(assignment.key)= in [\(assignment.section)]; \(advice)"
+                    "unknown key \(assignment.key.visible)= in [\(assignment.section)]; \(advice)"
                 )
                 continue
             }
@@ -153,7 +156,7 @@ struct ConfigurationReader {
             let added = try words(of: value)
             if let other = added.first(where: { !$0.hasSuffix(".service") || $0.contains("/") }) {
                 throw OperatorValueError(
-                    "contains \(other): write the full name of a service, such as redis-server.service"
+                    "contains \(other.visible): write the full name of a service, such as redis-server.service"
                 )
             }
             try assign(\.fence, before.fence + added)

@@ -139,6 +139,13 @@ struct ConfigurationTests {
     @Test("a condition that cannot be checked is refused")
     func wrongConditions() {
         #expect(problem("Ready", "Unit=a'b").contains("is not a unit"))
+    }
+
+    @Test("a message shows the invisible character that makes a name unknown")
+    func invisible() {
+        #expect(problem("Node", "Priority\u{200B}=1").contains("unknown key Priority<U+200B>="))
+        #expect(problem("Node\u{200B}", "Priority=1").contains("unknown section [Node<U+200B>]"))
+        #expect(problem("Switch", "Fence=a.service\u{200B}").contains("a.service<U+200B>"))
         #expect(problem("Ready", "Link=10.0.0.1/24").contains("is not a network interface"))
         #expect(problem("Ready", "Program=Link=eth1").contains("Program="))
         #expect(problem("Ready", "Program=electd:switch").contains("Program="))
