@@ -154,7 +154,7 @@ struct ConfigurationReader {
         case .holdLimit: try assign(\.holdLimit, span(to: .seconds(3_600)))
         case .fence:
             let added = try words(of: value)
-            if let other = added.first(where: { !$0.hasSuffix(".service") || $0.contains("/") }) {
+            if let other = added.first(where: { !UnitName($0).isService || $0.contains("/") }) {
                 throw OperatorValueError(
                     "contains \(other.visible): write the full name of a service, such as redis-server.service"
                 )

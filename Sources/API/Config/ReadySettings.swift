@@ -19,7 +19,7 @@ extension ReadySettings {
 
     private static func check(_ value: String, as kind: Condition.Kind) throws(OperatorValueError) {
         let length = value.utf8.count
-        let isPlain = value.allSatisfy { $0.isLetter || $0.isNumber || ":-_.@\\".contains($0) }
+        let isPlain = value.allSatisfy { UnitName.allows($0) || $0.isLetter || $0.isNumber }
         switch kind {
         case .program: _ = try OperatorValue.name(value)
         case .unit where !isPlain || length > 255:
@@ -38,6 +38,17 @@ extension ReadySettings {
 }
 
 extension Configuration {
+    /// A warning for each unit name that systemd would reject. It is no error, because a file that
+    /// an earlier release has accepted must not keep electd from starting.
+    package var invalidUnitNames: [String] {
+        [("Fence", fence), ("Unit", ready.values(of: .unit))].flatMap { key, names in
+            names.filter { !UnitName($0).completed.isValid }.map {
+                "\(key)= has \($0.quoted), which no unit can be called: write the name as "
+                    + "systemctl lists it, without a pattern or a specifier"
+            }
+        }
+    }
+
     /// Returns a problem if the commands of `[Ready]` are to run as a user that does not exist.
     package func userProblem(exists: (String) -> Bool) -> ConfigurationProblem? {
         guard let user = ready.user, let place = places[.readyUser],

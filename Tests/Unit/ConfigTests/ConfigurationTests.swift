@@ -141,6 +141,24 @@ struct ConfigurationTests {
         #expect(problem("Ready", "Unit=a'b").contains("is not a unit"))
     }
 
+    @Test("a unit name that systemd would reject gets a warning, and the file is accepted")
+    func invalidUnitNames() throws {
+        let text: String = """
+            [Cluster]
+            Name=c
+            [Ready]
+            Unit=haproxy db@main.service häproxy.service
+            [Switch]
+            Fence=redis.service redis*.service redis@%i.service
+            """
+        let warnings: [String] = try Configuration(text: text, hostName: "db1").invalidUnitNames
+        let expected: [String] = [
+            "Fence= has 'redis*.service'", "Fence= has 'redis@%i.service'",
+            "Unit= has 'häproxy.service'",
+        ]
+        #expect(warnings.map { String($0.prefix { $0 != "," }) } == expected)
+    }
+
     @Test("a message shows the invisible character that makes a name unknown")
     func invisible() {
         #expect(problem("Node", "Priority\u{200B}=1").contains("unknown key Priority<U+200B>="))

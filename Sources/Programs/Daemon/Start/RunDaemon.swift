@@ -65,7 +65,9 @@ public func runDaemon(_ options: Options) -> Int32 {
         if options.checksOnly {
             try configuration.requireUser()
             var journal = JournalLines(environment)
-            for line in configuration.absentAddresses { journal.log(.warning, line) }
+            for line in configuration.absentAddresses + configuration.invalidUnitNames {
+                journal.log(.warning, line)
+            }
             return ExitCode.success.rawValue
         }
         let end = try run(startup, settings)
