@@ -8,7 +8,7 @@ import pytest
 
 from harness.paths import ROOT
 from harness.systemd.daemon import electctl
-from harness.systemd.fleet import everywhere, fleet, page
+from harness.systemd.fleet import everywhere, fleet, page, status
 from harness.systemd.jobs import runs_on
 from harness.systemd.lab import Machine
 from harness.systemd.units import UNITS, doctor_findings, edit, prints, write
@@ -133,7 +133,11 @@ def job_on_a_new_observer() -> None:
     new.write(f"{UNITS}/job.service", PACKAGED)
     everywhere("systemctl enable --now job", [new])
     prints(new, "electctl status", "job.service belongs to the leader, but is not attached on this host and runs here")
-    assert "fault: job.service belongs to the leader" in electctl(new, "doctor", code=1)
+    assert electctl(new, "status").startswith("job.service belongs to the leader")
+    assert electctl(new, "doctor", code=1).count("fault: job.service belongs to the leader") == 1
+    eventually("the published diagnosis has it", lambda: status(new)["diagnosis"]["severity"] == "fault")
+    for command in ("journalctl -u electd", "systemctl show -P StatusText electd"):
+        prints(new, command, "job.service belongs to the leader")
 
     everywhere(f"systemctl disable --now job; rm {UNITS}/job.service", [new])
     edit(new, TARGET, "[Unit]\nWants=job.service\n")
@@ -141,6 +145,7 @@ def job_on_a_new_observer() -> None:
     everywhere("systemctl daemon-reload; systemctl enable --now job", [new])
     assert new.show("job", "ConditionResult") == {"ConditionResult": "no"}
     assert "job-unit-on-follower" not in doctor_findings(new)
+    eventually("the fault has gone", lambda: status(new)["diagnosis"]["severity"] == "ok")
 
 
 @pytest.mark.case

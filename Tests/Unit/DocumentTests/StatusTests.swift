@@ -76,6 +76,7 @@ struct StatusTests {
         status.job = job
         status.withoutJob = ["db3"]
         status.unattachedUnits = ["a.service"]
+        status.secondCopies = ["a.service"]
         status.ignoredNames = ["job"]
         status.missingUnits = [MissingUnit(unit: "app.service", hosts: ["db3"])]
         status.runs = [ScheduledRun(name: "backup.service", id: 1)]

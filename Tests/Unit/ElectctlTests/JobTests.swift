@@ -178,7 +178,11 @@ struct JobTests {
                 $0.unattachedUnits = host == "db1" ? ["a.service"] : []
             }
             #expect(problems(status).map(\.isFault) == [false])
-            return examine(jobOf: status) { _ in isActive }?.findings.map(\.isFault)
+            let diagnosis = Diagnosis(of: status.withSecondCopies { _ in isActive }, at: now)
+            let copies: [Problem] = diagnosis.problems.filter { $0.kind == .secondCopy }
+            #expect(diagnosis.severity == (copies.isEmpty ? .ok : .fault))
+            #expect(diagnosis.text.hasPrefix("a.service belongs to the leader") == !copies.isEmpty)
+            return copies.map(\.isFault)
         }
         #expect(faults(on: "db1", isActive: true) == [true])
         #expect(faults(on: "db1", isActive: false) == [])

@@ -45,7 +45,7 @@ struct ProblemLog {
                 subject: [status.job?.host, status.job?.unit, status.job?.next]
             )
         case .noQuorum, .notAdmitted, .split, .suspect, .unitMissing, .runInterrupted, .applicant,
-            .lockHolderGone, .unitNameIgnored:
+            .lockHolderGone, .unitNameIgnored, .secondCopy:
             Key(kind: problem.kind, subject: [problem.message])
         case .stateUnwritable:
             // The remedy identifies the host, whereas the message changes with the other voters.

@@ -23,7 +23,8 @@ extension Problem {
         case .unitNameIgnored: "units"
         case .notReady, .runtimeUnwritable, .suspect: "ready"
         case .notAdmitted, .noLeader, .split, .voterDown, .paused, .noFailover, .applicant: "leader"
-        case .jobCannotMove, .jobFailed, .jobStopped, .jobAbsent, .jobUnknown, .jobStarting,
+        case .secondCopy, .jobCannotMove, .jobFailed, .jobStopped, .jobAbsent, .jobUnknown,
+            .jobStarting,
             .jobStopping, .jobOff, .jobNotInstalled, .unitMissing, .runInterrupted, .moveDelayed:
             "job"
         }
@@ -87,27 +88,20 @@ func examine(locksOf status: Status) -> Examination? {
 }
 
 /// Examines the job. Returns nil if the cluster has none, or this host knows no leader.
-func examine(jobOf status: Status, isActive: (String) -> Bool = isActive(unit:)) -> Examination? {
-    let copies: [Finding] = status.secondCopies(isActive: isActive)
+func examine(jobOf status: Status) -> Examination? {
     guard let job = status.job, let host = job.host,
-        job.kind != .none || !status.missingUnits.isEmpty || !copies.isEmpty
+        job.kind != .none || !status.missingUnits.isEmpty
     else { return nil }
-    return Examination("job", summary: "\(job.state) on \(host)", copies)
+    return Examination("job", summary: "\(job.state) on \(host)")
 }
 
 extension Status {
-    /// A finding for each of the leader's units that runs here without being attached. That happens
-    /// when a package starts its service on a new host, or removes the link of `systemctl add-wants`.
-    func secondCopies(isActive: (String) -> Bool) -> [Finding] {
-        unattachedUnits.filter(isActive).map {
-            .fault(
-                "job-unit-on-follower",
-                "\($0) belongs to the leader, but is not attached on this host and runs here too",
-                remedy:
-                    "stop it here, then run \(command: "systemctl edit electd-leader.target") and add "
-                    + "Wants=\($0) to [Unit], which survives package upgrades"
-            )
-        }
+    /// Asks systemd which of the leader's units are active here without being attached. The daemon
+    /// cannot ask, so its own diagnosis misses the units without a process, such as timers.
+    func withSecondCopies(isActive: (String) -> Bool = isActive(unit:)) -> Status {
+        var status: Status = self
+        status.secondCopies = unattachedUnits.filter(isActive)
+        return status
     }
 }
 

@@ -93,7 +93,7 @@ struct DaemonSnapshot {
         }
         hosts = measured.hosts
         setup = measured.setup
-        status = try daemon.status().withBrokenPaths(foundBy: measured.hosts)
+        status = try daemon.status().withBrokenPaths(foundBy: measured.hosts).withSecondCopies()
         diagnosis = Diagnosis(of: status, at: .now())
         timing = try daemon.read { electd throws(ClientError) in try electd.timing() }
     }

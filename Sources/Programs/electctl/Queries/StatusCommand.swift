@@ -38,12 +38,11 @@ struct StatusCommand: ParsableCommand {
             if status.answer.role(at: now) != status.answer.role { status.forgetObservations() }
             let units = UnitReport(besideSocket: socket.path)
             let paint = TerminalColours(isOn: wantsColour())
-            let page = status.page(
+            let page = status.withSecondCopies().page(
                 at: now,
                 paint,
                 width: terminalWidth,
                 units: units,
-                copies: status.secondCopies(isActive: isActive(unit:)),
                 newest: newest
             )
             standardOutput(page: page)
@@ -66,7 +65,6 @@ extension Status {
         _ paint: TerminalColours,
         width: Int? = nil,
         units: UnitReport = UnitReport([]),
-        copies: [Finding] = [],
         newest: HistoryEntry? = nil
     ) -> [String] {
         let diagnosis = Diagnosis(of: self, at: Instant(now))
@@ -79,7 +77,6 @@ extension Status {
         let details: [[String]] = [
             pause(at: now, paint), lockLines, keyChange(paint),
             readiness(paint), wait(at: now), units.page(paint),
-            copies.map { "Job      \(paint.bad($0.message.printable)); \($0.remedy.printable)" },
             [""],
             memberTable(at: now, paint, width: width),
         ]
