@@ -171,10 +171,13 @@ def no_advice_to_run_systemctl(number):
 
 @pytest.mark.case
 def all_advice_has_a_form_without_systemd():
-    """each message that quotes a command for electd's own service uses a phrase that is rewritten for other daemons"""
-    table = ROOT / "Sources/API/ElectTypes/Host/Instance+Advice.swift"
-    phrases = re.findall(r'^ +"(.*)": "', table.read_text(), re.MULTILINE)
+    """each command for electd's own service has a substitute for other daemons, and brings its own verb"""
+    table = (ROOT / "Sources/API/ElectTypes/Host/ShellCommand.swift").read_text()
+    known = set(re.findall(r'"(.*?)"', "".join(re.findall(r'case (".*?"):', table))))
+    service = r'((?:systemctl (?!edit)\w+|journalctl -u) electd)"'
+    used = set()
     for file in (ROOT / "Sources").rglob("*.swift"):
         text = re.sub(r'"\s+\+ "|\\\n *', "", file.read_text())
-        text = re.sub("|".join(map(re.escape, phrases)), "", text)
-        assert not re.findall(r"'(?:systemctl (?!edit)\w+|journalctl -u) electd'", text), file
+        used.update(re.findall(rf'\((?:command|run): "{service}', text))
+        assert not re.findall(rf'run \\\(command: "{service}', text), file
+    assert used and used <= known, used - known
