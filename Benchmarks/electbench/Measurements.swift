@@ -128,14 +128,14 @@ private func nanoseconds(of call: () -> Bool) -> Double? {
 }
 
 /// The median from start to exit, in milliseconds; nil if the host knew no leader.
-func costOfCommand(_ host: Host, calls: Int) throws -> Double? {
+func costOfCommand(_ words: [String], on host: Host) throws -> Double? {
     var taken: [Double] = []
-    for _ in 0..<calls {
+    for _ in 0..<21 {
         let start = Instant.now()
-        let status = try host.control(["leader", "--socket", host.socket]).end()
+        let status = try host.control(words + ["--socket", host.socket]).end()
         taken.append(milliseconds(.now() - start))
         if status == ExitCode.unknown.rawValue { return nil }
-        guard status == 0 else { throw BenchFailure("electctl leader exits with \(status)") }
+        guard status == 0 else { throw BenchFailure("\(words) exits with \(status)") }
     }
     return taken.median
 }

@@ -76,9 +76,19 @@ extension Trial {
                 return run.isBaseline ? costOfClock() : try costOfLeasePage(page)
             },
             Trial(Figure("electctl leader", .milliseconds)) {
-                try costOfCommand($0.start().leader, calls: 21)
+                try costOfCommand(["leader"], on: $0.start().leader)
             },
+            besidePlainLeader("leader", "--print", "host"),
+            besidePlainLeader("wait-leader"),
         ]
+    }
+
+    /// Applications run these commands too, so they should cost about as much as `electctl leader`.
+    private static func besidePlainLeader(_ words: String...) -> Trial {
+        let name = "\(words.joined(separator: " ")), beside leader"
+        return Trial(Figure(name, .milliseconds, limit: 1.3)) { run in
+            try costOfCommand(run.isBaseline ? ["leader"] : words, on: run.start().leader)
+        }
     }
 
     private static var idle: Trial {

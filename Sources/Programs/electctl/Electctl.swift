@@ -43,9 +43,7 @@ struct Electctl: ParsableCommand {
                 (try? parseCommand(arguments) as? any LeaderQuery)?.format.printUnsure()
                 throw error
             }
-            if !selection.wantsAll, let question = FastQuery(arguments) {
-                return try question.run()
-            }
+            if var query = FastQuery.command(for: arguments) { return try selection.run(&query) }
             if let objection = objection(toCommand: arguments) {
                 throw Failure(.usage, objection)
             }
