@@ -16,33 +16,15 @@ import statistics
 import subprocess
 import sys
 import time
-from collections.abc import Iterator
 
+from etcd import etcd
 from harness.hosts import Cluster
 from harness.paths import PROGRAMS
-from harness.waiting import eventually
 
 ROUNDS = 21
 PRINT_TIME = ["date", "+%s.%N"]
 # Long enough for a caller to start and find the lock held.
 SETTLING = 0.5
-
-
-@contextlib.contextmanager
-def etcd(directory: pathlib.Path) -> Iterator[list[list[str]]]:
-    """Yields, for each member, the words that run a command under the lock."""
-    urls = {f"n{number}": f"http://127.77.1.{number}" for number in (1, 2, 3)}
-    members = ",".join(f"{name}={url}:23800" for name, url in urls.items())
-    with contextlib.ExitStack() as stack:
-        for name, url in urls.items():
-            words = ["etcd", f"--name={name}", f"--data-dir={directory}/etcd-{name}", f"--initial-cluster={members}"]
-            words += [f"--{option}-peer-urls={url}:23800" for option in ("listen", "initial-advertise")]
-            words += [f"--{option}-client-urls={url}:23790" for option in ("listen", "advertise")]
-            stack.callback(stack.enter_context(subprocess.Popen(words, stderr=subprocess.DEVNULL)).kill)
-        callers = [["etcdctl", f"--endpoints={url}:23790", "lock", "turn", "--"] for url in urls.values()]
-        for words in callers:
-            eventually("etcd works", lambda words=words: not subprocess.call([*words, "true"]))
-        yield callers
 
 
 def take(callers: list[list[str]]) -> float:
@@ -68,11 +50,12 @@ def hand_on(callers: list[list[str]], waiters: int, fifo: pathlib.Path) -> float
 if __name__ == "__main__":
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     times: dict[tuple[str, str], list[float]] = collections.defaultdict(list)
-    with Cluster(PROGRAMS, election="Lease=2s\nHeartbeat=200ms") as cluster, etcd(cluster.directory) as theirs:
+    with Cluster(PROGRAMS, election="Lease=2s\nHeartbeat=200ms") as cluster, etcd(cluster.directory) as etcdctl:
         cluster.start()
         fifo = cluster.directory / "fifo"
         os.mkfifo(fifo)
         ours = [[f"{PROGRAMS}/electctl", "lock", "turn", f"--socket={host.socket}", "--"] for host in cluster.hosts]
+        theirs = [[*words, "lock", "turn", "--"] for words in etcdctl]
         for number in range(ROUNDS):
             for product, members in (("electd", ours), ("etcd", theirs)):
                 rotated = members[number % 3 :] + members[: number % 3]

@@ -34,6 +34,10 @@ lock-times: $(DAEMON) $(VENV)/ready ## the time to take a free lock and to pass 
 	@Packaging/need.sh python3 etcd-client etcd-server
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/lock_times.py
 
+hand-over: $(DAEMON) $(VENV)/ready ## the time of a planned hand-over, beside etcd's election; AGAINST=directory of other programs
+	@Packaging/need.sh python3 etcd-client etcd-server
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/hand_over.py $(AGAINST)
+
 queries: root $(DAEMON) $(VENV)/ready ## the time of each library's query for the leader; AGAINST=another checkout, after its `make build`
 	@Packaging/need.sh golang-github-robfig-cron-dev golang-go nodejs strace util-linux
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/queries.py $(or $(AGAINST),.)
