@@ -8,6 +8,8 @@ import Paxos
 
 extension Node {
     func finishTurn() {
+        // Programs that wait for a new leader need not also wait for the reports about its job.
+        tellWaitingPrograms()
         job.stepIfDue(at: .now())
         reportIgnoredLines()
         storeOutlived()
@@ -25,6 +27,10 @@ extension Node {
         checkForMissingDisk(at: now)
         if let notice = joinNotice(at: now) { warn(notice) }
         if lifetime.isRestarting, replica.mayRestart(at: now) { lifetime.end(with: .success) }
+        tellWaitingPrograms()
+    }
+
+    private func tellWaitingPrograms() {
         guard reporter.hasNewAnswer else { return }
         reporter.hasNewAnswer = false
         control?.answerChanged()
