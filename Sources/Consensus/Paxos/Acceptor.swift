@@ -4,8 +4,8 @@
 /// accepted for the open slot.
 ///
 /// Both must be on disk before a reply leaves (R4, sync before reply). The acceptor has no disk
-/// and no clock, and answers every proposer. The voter guard in front of it decides which
-/// proposer may ask (R8).
+/// and no clock, and answers every proposer. The `Voter` in front of it decides which proposer may
+/// ask (R8, stickiness).
 public struct Acceptor<Value: Hashable & Sendable>: Hashable, Sendable {
     /// The open slot: one above the slot of the newest decree that this node knows.
     public private(set) var slot: Slot

@@ -98,7 +98,7 @@ Less(left, by) == IF left > by THEN left - by ELSE 0
 (****************************************************************************)
 (* The voter.                                                               *)
 (****************************************************************************)
-(* R8: the guard before Prepare, Accept, Heartbeat and the own candidacy. P *)
+(* R8: stickiness on Prepare, Accept, Heartbeat and the own candidacy.    P *)
 (* must be a voter of the decree. In slot 1 nothing is granted yet.         *)
 Serve(x, P) ==
     /\ Slot(x) > 0 => P \in Last(rec[x].decided).voters
@@ -153,7 +153,7 @@ AtOnce(x, r, fields) ==
 AcceptAndGrant(x, m, g, low) ==
     /\ MayAccept(x, m)
     /\ Lean => rec[x].accepted # [b |-> m.b, c |-> m.c] \/ (Slot(x) > 0 /\ Renews(x, m.b, g))
-    /\ Serve(x, Owner(m.b)) \/ Mut = "prepareAcceptNoGuard"
+    /\ Serve(x, Owner(m.b)) \/ Mut = "prepareAcceptUnbound"
     /\ LET grants == Slot(x) > 0 /\ ~IsReleased(x, m.b) IN
        /\ Accept(x, m, IF grants THEN Remembered(x, g, low) ELSE rec[x].longest)
        /\ IF grants THEN Grant(x, m.b, g, AtOnce(x, rec'[x], {"promised", "accepted", "longest"}))
@@ -275,7 +275,7 @@ StandIfFree(i, b) ==
 
 PromiseIfFree(x, m) ==
     /\ Promise(x, m, rec[x].longest)
-    /\ Serve(x, Owner(m.b)) \/ Mut = "prepareAcceptNoGuard"
+    /\ Serve(x, Owner(m.b)) \/ Mut = "prepareAcceptUnbound"
     /\ UNCHANGED timers
 
 ProposeAndAsk(i, b, g) ==

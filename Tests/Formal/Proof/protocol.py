@@ -53,7 +53,7 @@ RECORD = {
     "granted": "Node Request Bool",
 }
 STATE = {
-    # The voter guard.
+    # The voter's stickiness.
     "bound_to": "Node Name",
     "bound_for": "Node Real",
     "holdoff": "Node Real",
@@ -192,7 +192,7 @@ def restart(w, n):
 def is_unbound(w, x, b):
     """R7, R8."""
     return And(
-        rule(w, "guard", When(w.bound_for(x) > 0, then=w.bound_to(x) == w.owner(b))),
+        rule(w, "stickiness", When(w.bound_for(x) > 0, then=w.bound_to(x) == w.owner(b))),
         rule(w, "holdoff", When(w.holdoff(x) > 0, then=w.owner(w.promised(MEMORY, x)) == w.owner(b))))
 
 
@@ -215,7 +215,7 @@ def promise(w, x, b, s):
 
     return [
         w.prepare(b, s), rule(w, "prepare-slot", s == here), rule(w, "prepare-ballot", is_high_enough(w, x, b)),
-        rule(w, "prepare-guard", is_unbound(w, x, b)),
+        rule(w, "prepare-stickiness", is_unbound(w, x, b)),
     ], dict(
         promised=keep(w.promised, x, b),
         reported=reply(w, w.reported, x, lambda c, s2, a: And(c == b, s2 == s, a == report), rests_on),
@@ -281,7 +281,7 @@ def stand(w, n, b):
     """R3. A run does not know what an earlier run has proposed."""
     return [
         owns(w, n, b), is_high_enough(w, n, b), rule(w, "new-ballot", b != w.promised(MEMORY, n)),
-        rule(w, "own-guard", is_unbound(w, n, b)),
+        rule(w, "own-stickiness", is_unbound(w, n, b)),
     ], dict(promised=keep(w.promised, n, b), held=put(w.held, b, to=True), used=lambda c, s: And(w.used(c, s), c != b))
 
 

@@ -154,7 +154,7 @@ def write_under_way(s):
     b_takes_over(s)
 
 
-# Learning, and the voter guard (R6 to R8).
+# Learning, and the voter's stickiness (R6 to R8).
 
 
 @story("chooser_knows after learn")
@@ -197,13 +197,13 @@ def longest(s):
 
 
 @story("grants_bind after accept")
-def guard(s):
+def stickiness(s):
     a_leads(s)
     b_takes_over(s)
 
 
 @story("grants_bind after promise")
-def prepare_guard(s):
+def prepare_stickiness(s):
     """After its start, c holds off in favour of the wrong node."""
     a_leads(s)
     s.prepare("3b", "bc")
@@ -212,7 +212,7 @@ def prepare_guard(s):
 
 
 @story("grants_bind after stand")
-def own_guard(s):
+def own_stickiness(s):
     s.lead("1a", FIRST, "ab")
     s.stand("2b")
     s.restart("b")

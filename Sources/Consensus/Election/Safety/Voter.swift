@@ -8,7 +8,7 @@ import Paxos
 /// returned together with the write that must be on disk before it is sent (R4, sync before reply).
 struct Voter: Hashable, Sendable {
     private(set) var acceptor = Acceptor<Decree>()
-    private(set) var voterGuard = VoterGuard()
+    private(set) var stickiness = Stickiness()
     /// The longest grant that a crash could make this voter forget, and therefore how long it must
     /// refuse other nodes when it restarts (R7, hold-off after a start).
     private(set) var longestLease = TimeSpan.zero
@@ -20,29 +20,29 @@ struct Voter: Hashable, Sendable {
             accepted: record.accepted
         )
         longestLease = record.maxLease
-        voterGuard.start(at: now, maxLease: longestLease)
+        stickiness.start(at: now, maxLease: longestLease)
     }
 
     var slot: Slot { acceptor.slot }
     var promised: Ballot { acceptor.promised }
 
-    /// How long this voter is still bound to a node other than this one (R8, voter guard).
+    /// How long this voter is still bound to a node other than this one (R8, stickiness).
     func wait(of node: NodeID, at now: Instant) -> TimeSpan {
-        voterGuard.wait(of: node, promised: promised, at: now)
+        stickiness.wait(of: node, promised: promised, at: now)
     }
 
     /// Like `wait`, but it includes the preference for another candidate (hazard 4).
     func waitOfProposer(_ node: NodeID, at now: Instant) -> TimeSpan {
-        voterGuard.waitOfProposer(node, promised: promised, at: now)
+        stickiness.waitOfProposer(node, promised: promised, at: now)
     }
 
-    /// How long the owner of a new ballot must wait for a promise (R8, voter guard).
+    /// How long the owner of a new ballot must wait for a promise (R8, stickiness).
     ///
     /// For a short time after a promise, the voter also refuses rival candidates. However, it does
     /// not favour its own candidacy in this way, because two candidates would then refuse each
     /// other and neither would be elected.
     func waitOfPrepare(by node: NodeID, to me: NodeID, at now: Instant) -> TimeSpan {
-        voterGuard.preferred == me ? wait(of: node, at: now) : waitOfProposer(node, at: now)
+        stickiness.preferred == me ? wait(of: node, at: now) : waitOfProposer(node, at: now)
     }
 
     /// The refusal for a request under this ballot, or nil if the voter may serve the request.
@@ -69,7 +69,7 @@ struct Voter: Hashable, Sendable {
         let was = promised
         guard case .promise(let promise) = acceptor.receive(prepare) else { return nil }
         storePromise(promise.ballot, was: was, &recordState)
-        voterGuard.prefer(promise.ballot.owner, until: now + preference)
+        stickiness.prefer(promise.ballot.owner, until: now + preference)
         let after = recordState.after(.promised, .accepted, .decided)
         return (PromiseReply(promise: promise, writeNumber: recordState.number(after)), after)
     }
@@ -88,7 +88,7 @@ struct Voter: Hashable, Sendable {
         guard case .accepted(let accepted) = acceptor.receive(request.accept) else { return nil }
         storePromise(ballot, was: was, &recordState)
         if acceptor.accepted != had { recordState.changed(.accepted) }
-        let isGranted = !isFirst && !voterGuard.isReleased(ballot)
+        let isGranted = !isFirst && !stickiness.isReleased(ballot)
         if isGranted { grant(request.lease, to: ballot.owner, &recordState, at: now) }
         let after = recordState.after(.promised, .accepted, .maxLease)
         let reply = AcceptedReply(
@@ -132,13 +132,13 @@ struct Voter: Hashable, Sendable {
         if lease > longestLease {
             longestLease = lease
             recordState.changed(.maxLease)
-        } else if lease < longestLease, voterGuard.haveGrantsExpired(at: end),
+        } else if lease < longestLease, stickiness.haveGrantsExpired(at: end),
             recordState.after(.promised, .accepted, .decided, .maxLease) == nil
         {
             longestLease = lease
             recordState.changed(.shorterLease)
         }
-        voterGuard.grant(to: node, until: end)
+        stickiness.grant(to: node, until: end)
     }
 
     /// Promises this host's own new ballot (R3, ballots).
@@ -148,7 +148,7 @@ struct Voter: Hashable, Sendable {
         storePromise(ballot, was: was, &recordState)
     }
 
-    mutating func release(_ ballot: Ballot) { voterGuard.release(ballot, promised: promised) }
+    mutating func release(_ ballot: Ballot) { stickiness.release(ballot, promised: promised) }
 
     mutating func open(_ slot: Slot, _ recordState: inout RecordState) {
         acceptor.open(slot)
@@ -162,11 +162,11 @@ struct Voter: Hashable, Sendable {
 
 /// Keeps a voter from supporting two leaders at once. While a grant to one node may still be
 /// running, the voter serves no Prepare, Accept or Heartbeat of another node (R7, hold-off after a
-/// start; R8, voter guard).
+/// start; R8, stickiness).
 ///
 /// Grants are not written to disk, so that heartbeats need no sync. Instead, a restarted voter
 /// assumes that the owner of its promised ballot holds a grant of the longest length in its record.
-struct VoterGuard: Hashable, Sendable {
+struct Stickiness: Hashable, Sendable {
     private(set) var grantedTo = NodeID.nobody
     private(set) var grantUntil = Instant.zero
     private(set) var holdoffUntil = Instant.zero
@@ -182,7 +182,7 @@ struct VoterGuard: Hashable, Sendable {
         holdoffUntil = maxLease > .zero ? now + maxLease : .zero
     }
 
-    /// How long `node` must wait until it is served (R8, voter guard).
+    /// How long `node` must wait until it is served (R8, stickiness).
     func wait(of node: NodeID, promised: Ballot, at now: Instant) -> TimeSpan {
         var until = Instant.zero
         if grantedTo != node { until = max(until, grantUntil) }

@@ -8,7 +8,7 @@ package enum Situation: String, CaseIterable, Sendable {
     case lostPromise = "R4   a host loses power before its promise is on disk"
     case jump = "R6   a host skips a slot"
     case holdOff = "R7   only the hold-off keeps a voter from serving a node"
-    case guarded = "R8   only a grant keeps a voter from serving a node"
+    case sticky = "R8   only a grant keeps a voter from serving a node"
     case latePrepare = "R9   a Prepare arrives for a decided slot"
     case rivalFounders = "R10  a founder is asked by a second candidate"
     case lateAccept = "R11  an Accept arrives below the promise"

@@ -102,7 +102,7 @@ extension World {
         count(.releasedBallot, if: ballot == voter.released)
         guard ballot.owner != voter.promised.owner, ballot > voter.promised else { return }
         count(.holdOff, if: voter.holdoffUntil > time && voter.grantUntil <= time)
-        count(.guarded, if: voter.grantUntil > time && voter.holdoffUntil <= time)
+        count(.sticky, if: voter.grantUntil > time && voter.holdoffUntil <= time)
     }
 
     private func countLearnerSituations(_ node: NodeID, learning new: Decree, after old: Decree) {

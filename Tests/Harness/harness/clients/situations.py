@@ -540,7 +540,7 @@ ENDINGS = {
     "ignores a transfer": (lambda trial: work_ignores(trial, transfer), SLACK),
     "SIGTERM": (lambda trial: signalled_program(trial, signal.SIGTERM), SLACK),
     "Ctrl-C": (lambda trial: signalled_program(trial, signal.SIGINT), SLACK),
-    # This comes last, because the former leader's grant to itself lasts for up to another lease (R8, voter guard).
+    # This comes last, because the former leader's grant to itself lasts for up to another lease (R8, stickiness).
     # Meanwhile it refuses heartbeats, and a refusal does not tell the new leader that the host is ready again.
     "ignores a cut": (lambda trial: work_ignores(trial, cut), LEASE / 2 + SLACK),
 }

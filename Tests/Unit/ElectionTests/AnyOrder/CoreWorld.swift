@@ -177,7 +177,7 @@ struct CoreWorld {
 
     /// Jumps to the moment at which this voter is free, where a lease that is too long would show.
     private mutating func awaitGrants(of host: Int) -> Bool {
-        let left = hosts[host].core.voter.voterGuard.grantsExpireAt - hosts[host].now
+        let left = hosts[host].core.voter.stickiness.grantsExpireAt - hosts[host].now
         guard left > .zero, !scheduler.isTimeSlow else { return false }
         pass(microseconds: left.nanoseconds / scheduler.conditions[host].clockRate + 1)
         return true

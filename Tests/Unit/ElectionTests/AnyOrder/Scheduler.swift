@@ -18,9 +18,9 @@ struct Dice {
 /// Decides which host acts next, and what it does.
 ///
 /// Every action is possible at every moment, but they are not equally likely. With uniform choices
-/// hardly any lease would come about, and it would take a million steps to catch even a missing
-/// voter guard. So the scheduler prefers actions that make progress, and lets a leader fall silent
-/// while its rivals act. The mutants that are caught by this test guard the numbers below; run them
+/// hardly any lease would come about, and it would take a million steps to catch even a voter
+/// without stickiness. So the scheduler prefers actions that make progress, and lets a leader fall
+/// silent while its rivals act. The mutants that are caught by this test guard the numbers below; run them
 /// after you change one.
 struct Scheduler {
     enum Action: Int, CaseIterable {

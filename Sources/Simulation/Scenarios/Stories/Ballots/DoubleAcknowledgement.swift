@@ -5,7 +5,7 @@ import Paxos
 
 // Two majorities always share a voter, but this helps only if that voter remembers its promises. Here two
 // candidates ask the same voter, n3: first in a naive protocol, then in Paxos, and last in a cluster of
-// real hosts (R8, voter guard).
+// real hosts (R8, stickiness).
 
 private let hostNames = ["n1", "n2", "n3", "n4", "n5"]
 

@@ -5,7 +5,7 @@ import Paxos
 
 // A leader that is cut off can still propose, but no majority hears it, so it never reports its
 // proposal as done. Its lease ends on its own clock, and only after that can the others elect a new
-// leader (R8, voter guard; R14, who leads).
+// leader (R8, stickiness; R14, who leads).
 
 extension Scenario {
     static let minorityProposes = Scenario(

@@ -6,7 +6,7 @@ import Paxos
 // On 2 November 2020 one of three etcd hosts at Cloudflare could not reach the leader. It started one
 // election after another, and the cluster's failure disrupted service for hours. In electd, such a host
 // first asks the voters whether they would support it (R19, canvass), and a voter that has granted a
-// lease to the leader says no (R8, voter guard).
+// lease to the leader says no (R8, stickiness).
 
 extension Scenario {
     static let partialSwitchFailure = Scenario(

@@ -5,7 +5,7 @@ import Paxos
 
 // In 2013 an etcd leader that had been cut off continued to answer reads, because it had not heard
 // of another leader. With a lease, there is always a gap between the last moment of the old leader
-// and the first one of the new leader (R8, voter guard; R15, heartbeats and grants).
+// and the first one of the new leader (R8, stickiness; R15, heartbeats and grants).
 
 /// A node that leads from its election until it hears of a later one, and answers reads meanwhile.
 private struct LeaselessNode: UntimedNode {

@@ -5,9 +5,9 @@ import GoldenFile
 import Paxos
 import Testing
 
-/// The voter guard checks Prepare, Accept and Heartbeat alike (R8), and compares identities (R2).
+/// Stickiness applies to Prepare, Accept and Heartbeat alike (R8), and compares identities (R2).
 @Suite("nodes that a voter serves")
-struct GuardTests {
+struct ServedNodesTests {
     enum Kind: String, CaseIterable, Sendable {
         case prepare, accept, heartbeat
 
