@@ -52,7 +52,7 @@ import Testing
 
     @Test("missed renewals count as a failure")
     func missedRenewals() {
-        for _ in 1...3 { stage.run("pause n3", "advance 23s", "resume n3", "advance 40s") }
+        for _ in 1...3 { stage.run("freeze n3", "advance 23s", "resume n3", "advance 40s") }
         #expect(delay == "n3 missed-renewals 10min")
     }
 

@@ -87,7 +87,13 @@ import Testing
 
     @Test("a voter that is down does not keep the lease long")
     func deadVoterTrip() {
-        stage.run("cluster n1 n2 n3 lease=10s", "advance 5s", "pause n3", "advance 8s", "resume n3")
+        stage.run(
+            "cluster n1 n2 n3 lease=10s",
+            "advance 5s",
+            "freeze n3",
+            "advance 8s",
+            "resume n3"
+        )
         stage.run("advance 10ms", "crash n3", "ask n1 set lease=2s heartbeat=200ms", "advance 50s")
         #expect(stage.tells("is too short for what was measured"))
         stage.run("ask n1 set lease=2s heartbeat=200ms", "advance 1s")

@@ -53,7 +53,7 @@ struct LeaseLengthTests {
         let stage = Stage()
         stage.run("cluster n1 n2 n3")
         for _ in 0..<5 {
-            stage.run("pause n1", "advance 480ms", "resume n1", "advance 3s")
+            stage.run("freeze n1", "advance 480ms", "resume n1", "advance 3s")
             stage.run("partition n1 | n2 n3", "advance 2s", "heal", "advance 3s")
         }
         #expect(try settings(stage).lease == .milliseconds(500))
@@ -114,7 +114,7 @@ struct LeaseLengthTests {
     @Test(
         "a stall of a voter or of the disk keeps the lease long for 20 s at most",
         arguments: [
-            ["pause n3", "advance 25s", "resume n3", "advance 10ms"],
+            ["freeze n3", "advance 25s", "resume n3", "advance 10ms"],
             ["sync 3s", "ask n1 set max-voters=5", "advance 10s", "sync 1ms"],
         ]
     )

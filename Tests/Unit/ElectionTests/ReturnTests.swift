@@ -114,7 +114,7 @@ import Placement
     func frozen(end: String, survivor: Int) throws {
         let others = (1...3).filter { $0 != survivor }.map { "n\($0)" }
         let names = others.joined(separator: " ")
-        stage.run("cluster n1 n2 n3 lease=400ms", "pause \(names)", "advance 20s")
+        stage.run("cluster n1 n2 n3 lease=400ms", "freeze \(names)", "advance 20s")
         stage.run("\(end) n\(survivor)", "advance 1s", "cut n\(survivor)>*")
         try recover("n\(survivor)")
         stage.run(
@@ -136,7 +136,7 @@ import Placement
     func frozenWithLongLease(survivor: Int) throws {
         let others = (1...3).filter { $0 != survivor }.map { "n\($0)" }
         let names = others.joined(separator: " ")
-        stage.run("cluster n1 n2 n3", "ask n1 set lease=10s", "advance 1s", "pause \(names)")
+        stage.run("cluster n1 n2 n3", "ask n1 set lease=10s", "advance 1s", "freeze \(names)")
         stage.run("advance 20s", "stop n\(survivor)", "advance 1s")
         try recover("n\(survivor)")
         stage.run("resume \(names)", "reconnect n\(survivor)", "advance 30s")
@@ -151,7 +151,7 @@ import Placement
     func frozenClocks(survivor: Int) throws {
         let others = (1...3).filter { $0 != survivor }.map { "n\($0)" }
         let names = others.joined(separator: " ")
-        stage.run("cluster n1 n2 n3 lease=400ms", "pause \(names)")
+        stage.run("cluster n1 n2 n3 lease=400ms", "freeze \(names)")
         for name in others { stage.run("slew \(name) -999999ppm") }
         stage.run("advance 20s", "cut n\(survivor)>*")
         try recover("n\(survivor)")
@@ -167,7 +167,7 @@ import Placement
 
     @Test("a frozen host continues if its cluster has kept a leader", .long)
     func frozenMinority() throws {
-        stage.run("cluster n1 n2 n3 n4 n5 lease=400ms", "pause n2", "advance 20s")
+        stage.run("cluster n1 n2 n3 n4 n5 lease=400ms", "freeze n2", "advance 20s")
         try recover("n3")
         stage.run("resume n2", "advance 15s")
         #expect(leaders == ["n1", "n3"] && stopped.isEmpty)
@@ -175,7 +175,7 @@ import Placement
 
     @Test("without a recovery, frozen hosts have a leader again after three seconds")
     func frozenTogether() {
-        stage.run("cluster n1 n2 n3 lease=400ms", "pause", "advance 60s", "resume", "advance 3s")
+        stage.run("cluster n1 n2 n3 lease=400ms", "freeze", "advance 60s", "resume", "advance 3s")
         #expect(leaders.count == 1)
     }
 

@@ -12,7 +12,7 @@ import Testing
 
     private func stall(_ hosts: String = "n1", for time: String = "300ms", times: Int = 1) {
         for _ in 0..<times {
-            stage.run("pause \(hosts)", "advance \(time)", "resume \(hosts)", "advance 600ms")
+            stage.run("freeze \(hosts)", "advance \(time)", "resume \(hosts)", "advance 600ms")
         }
     }
 

@@ -21,7 +21,7 @@ import Testing
         stage.step(stage["n1"], .asked(.command(ask, retriesIfPostponed: false)))
     }
 
-    private func stall() { stage.run("pause n1", "advance 360ms", "resume n1", "advance 20ms") }
+    private func stall() { stage.run("freeze n1", "advance 360ms", "resume n1", "advance 20ms") }
 
     private func preferSuccessor() {
         stage.run("ask n1 set n2 priority=200", "ask n1 set preempt-after=1s", "advance 3s")
@@ -64,7 +64,7 @@ import Testing
     @Test("a successor that was silent once can still replace a sick leader")
     func stillTrusted() {
         preferSuccessor()
-        stage.run("pause n2", "advance 900ms", "resume n2", "advance 2s", "letgo n1")
+        stage.run("freeze n2", "advance 900ms", "resume n2", "advance 2s", "letgo n1")
         for _ in 0..<3 {
             stall()
             stage.run("advance 600ms")
@@ -78,7 +78,7 @@ import Testing
     )
     func command(text: String, leader: String) {
         preferSuccessor()
-        stage.run("ready n3", "pause n2", "advance 350ms")
+        stage.run("ready n3", "freeze n2", "advance 350ms")
         setLabel()
         stage.run("ask n1 \(text)", "advance 50ms", "letgo n1", "advance 200ms")
         #expect(stage.leader == leader && !isJobStopped)
@@ -87,7 +87,7 @@ import Testing
     @Test("a short silence does not restart the job")
     func shortSilence() {
         preferSuccessor()
-        stage.run("pause n2", "advance 300ms", "letgo n1", "advance 200ms")
+        stage.run("freeze n2", "advance 300ms", "letgo n1", "advance 200ms")
         #expect(isJobStopped)
         stage.run("resume n2", "advance 300ms")
         #expect(stage.leader == "n2")
@@ -96,7 +96,7 @@ import Testing
     @Test("after a long silence, the job is left alone for ten minutes", .slow)
     func longSilence_slow() {
         preferSuccessor()
-        stage.run("pause n2", "advance 900ms")
+        stage.run("freeze n2", "advance 900ms")
         #expect(!isJobStopped)
         stage.run("resume n2", "advance 10s")
         #expect(!isJobStopped)
@@ -148,7 +148,7 @@ import Testing
         stage.run("ask n1 transfer n2", "letgo n1", "advance 5s", "crash n2", "advance 3s")
         stage.run("held n1", "start n2", "advance 5s")
         #expect(isJobStopped)
-        stage.run("pause n2", "advance 900ms", "resume n2", "advance 10s")
+        stage.run("freeze n2", "advance 900ms", "resume n2", "advance 10s")
         #expect(!isJobStopped)
     }
 

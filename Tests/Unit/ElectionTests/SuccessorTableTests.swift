@@ -61,7 +61,7 @@ private let cells = rows.dropFirst().flatMap { row in
 
     private func stallThreeTimes(_ host: String) {
         for _ in 0..<3 {
-            stage.run("pause \(host)", "advance 300ms", "resume \(host)", "advance 600ms")
+            stage.run("freeze \(host)", "advance 300ms", "resume \(host)", "advance 600ms")
         }
     }
 

@@ -127,14 +127,14 @@ import Wire
         other.hosts[0].page.decree = second
         other.publishedNeverExceedsDecided(on: 0)
         #expect(other.violation?.property == .publishedNeverExceedsDecided, "never shown before")
-        var paused = before.detached()
+        var frozen = before.detached()
         process.knowsOfFailedSync = false
-        paused.hosts[0].page.standing = .follower
-        paused.publishedNeverExceedsDecided(on: 0)
-        #expect(paused.violation == nil, "it cannot know of the failure yet")
-        paused.hosts[0].hasFailedSync = false
-        paused.publishedNeverExceedsDecided(on: 0)
-        #expect(paused.violation?.property == .publishedNeverExceedsDecided, "no sync has failed")
+        frozen.hosts[0].page.standing = .follower
+        frozen.publishedNeverExceedsDecided(on: 0)
+        #expect(frozen.violation == nil, "it cannot know of the failure yet")
+        frozen.hosts[0].hasFailedSync = false
+        frozen.publishedNeverExceedsDecided(on: 0)
+        #expect(frozen.violation?.property == .publishedNeverExceedsDecided, "no sync has failed")
     }
 
     @Test("a host without a disk may release its lease, and send nothing else")

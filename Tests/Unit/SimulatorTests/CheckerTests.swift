@@ -120,7 +120,7 @@ import Testing
     mutating func fencing() {
         let late = FencedWrite(host: 0, incarnation: 0, epoch: 3)
         let next = FencedWrite(host: 1, incarnation: 0, epoch: 4)
-        // The leader of epoch 3 was paused while its successor wrote.
+        // The leader of epoch 3 was frozen while its successor wrote.
         for request in [next, late] { world.perform(request) }
         #expect(world.violation == nil, "the register refuses it")
         world.registers[0].rejectsOlderEpochs = false

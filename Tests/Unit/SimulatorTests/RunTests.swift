@@ -124,7 +124,7 @@ import Testing
     }
 
     @Test(
-        "the advised lease survives the silence, and at least a pause of a virtual machine",
+        "the advised lease survives the silence, and at least a freeze of a virtual machine",
         .long
     )
     func advice() throws {

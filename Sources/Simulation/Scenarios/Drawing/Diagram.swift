@@ -39,7 +39,7 @@ struct Diagram {
         case leader = "┃"
         case follower = "│"
         case unsure = "┊"
-        case paused = "⋮"
+        case frozen = "⋮"
         case down = " "
     }
 

@@ -126,9 +126,9 @@ extension Stage {
         log(host, .crash, "is killed")
     }
 
-    /// Ends a pause. The daemon first notices its expired timer, and then reads the waiting messages.
+    /// Ends a freeze. The daemon first notices its expired timer, and then reads the waiting messages.
     func resume(_ host: Host) {
-        host.isPaused = false
+        host.isFrozen = false
         log(host, .start, "continues, " + (host.leads(now) ? "leading" : "not leading"))
         if let deadline = host.replica?.deadline, deadline <= host.clock(now) {
             step(host, .deadline)

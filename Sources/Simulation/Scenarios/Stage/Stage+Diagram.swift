@@ -50,7 +50,7 @@ extension Stage {
     var hostStates: [Diagram.HostState] {
         hosts.map { host in
             if host.replica == nil { return .down }
-            if host.isPaused { return .paused }
+            if host.isFrozen { return .frozen }
             switch host.page.standing {
             case .leader: return .leader
             case .follower: return .follower

@@ -66,7 +66,7 @@ extension Stage {
         }
         for host in hosts {
             if host.pendingWrite != nil { upcoming.append((syncEnd(on: host), .sync(host))) }
-            if !host.isPaused, let deadline = host.replica?.deadline {
+            if !host.isFrozen, let deadline = host.replica?.deadline {
                 upcoming.append((max(now, host.ownClock.trueTime(of: deadline)), .deadline(host)))
             }
         }

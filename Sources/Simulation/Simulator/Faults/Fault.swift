@@ -13,8 +13,8 @@ package enum Fault: Int, CaseIterable, Sendable, BitwiseCopyable {
     case crash
     case power
     case halfStep
-    case pause
-    case halfPause
+    case freeze
+    case halfFreeze
     case slowSync
     case failedSync
     case drift
@@ -76,11 +76,11 @@ package enum Fault: Int, CaseIterable, Sendable, BitwiseCopyable {
     /// or a step.
     var isTimed: Bool {
         switch self {
-        case .cut, .crash, .power, .pause, .drift, .blackout, .rot, .wipe, .transfer, .stop,
+        case .cut, .crash, .power, .freeze, .drift, .blackout, .rot, .wipe, .transfer, .stop,
             .membership, .clone, .rollback, .move, .recovery, .upgrade, .readiness, .helper, .unit,
             .systemd, .fullRun, .check, .ripple, .turnover, .upkeep, .control:
             true
-        case .loss, .duplication, .delay, .damage, .halfStep, .halfPause, .slowSync, .failedSync,
+        case .loss, .duplication, .delay, .damage, .halfStep, .halfFreeze, .slowSync, .failedSync,
             .hangingSync, .tornWrite, .lateTimer, .hint, .replay, .overtake, .midRound, .halfAction:
             false
         }
@@ -97,8 +97,8 @@ package enum Fault: Int, CaseIterable, Sendable, BitwiseCopyable {
         case .crash: "processes die"
         case .power: "hosts lose power"
         case .halfStep: "processes die between two effects"
-        case .pause: "processes are paused"
-        case .halfPause: "processes are paused between two effects"
+        case .freeze: "processes are frozen"
+        case .halfFreeze: "processes are frozen between two effects"
         case .slowSync: "syncs take long"
         case .failedSync: "syncs fail"
         case .drift: "clock rates change"

@@ -18,7 +18,7 @@ enum FaultOdds {
 
     /// For each timer that a daemon sets.
     static let lateTimer = 10
-    /// `halfStep` and `halfPause`, for each step of a replica that has several effects.
+    /// `halfStep` and `halfFreeze`, for each step of a replica that has several effects.
     static let interruptedStep = 400
     /// `halfStep` and `halfAction`, for each action of the job's rules, electd-switch or the guard.
     static let interruptedAction = 30

@@ -19,7 +19,7 @@ extension World {
         reportReadinessChange(on: host)
     }
 
-    /// Tells the replica if its host's readiness has changed. A daemon that is paused or still starting
+    /// Tells the replica if its host's readiness has changed. A daemon that is frozen or still starting
     /// learns of it after its next step.
     mutating func reportReadinessChange(on host: Int) {
         guard let process = hosts[host].process, process.isReady != hosts[host].isReady,

@@ -34,7 +34,7 @@ extension World {
         case .crash: crashAndRestart(host, losingPower: false)
         case .power: crashAndRestart(host, losingPower: true)
         case .blackout: crashAndRestartAllHosts()
-        case .pause: if hosts[host].process?.isStarted == true { pauseDaemon(on: host) }
+        case .freeze: if hosts[host].process?.isStarted == true { freezeDaemon(on: host) }
         case .drift: changeClockRate(of: host)
         case .rot: rotRecord(on: host)
         case .wipe: wipeDisk(of: host)

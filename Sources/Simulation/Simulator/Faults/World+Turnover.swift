@@ -40,7 +40,7 @@ extension World {
         }
         // Three in four hosts leave for good, if the cluster can spare them.
         let isForGood = !faultPRNG.one(in: 4) && canSpare(host)
-        let stopsCleanly = faultPRNG.flipCoin() && !process.isPaused && isForGood
+        let stopsCleanly = faultPRNG.flipCoin() && !process.isFrozen && isForGood
         if isForGood {
             hosts[host].staysDown = true
             log(.leavesForGood, on: host, "LEAVES FOR GOOD")

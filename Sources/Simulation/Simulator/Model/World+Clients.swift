@@ -6,7 +6,7 @@ import Paxos
 // Applications read the lease page on their host at any moment, and act on it at once or much later.
 // The epoch is their fencing token:
 //
-//     page ── read: leader, epoch 7 ──▶ a pause, a slow network ──▶ the register compares the epoch
+//     page ── read: leader, epoch 7 ──▶ a freeze, a slow network ──▶ the register compares the epoch
 
 /// A resource that rejects writes with an older epoch, so that a former leader does no harm.
 struct FencedRegister {

@@ -40,7 +40,7 @@ extension ClusterShape {
     private static let rejoinTime = TimeSpan.seconds(10)...TimeSpan.seconds(11)
     private static let timeBetweenOutages = TimeSpan.seconds(29)...TimeSpan.seconds(31)
     /// An ordinary virtual machine can stand still this long, under load or when it is migrated.
-    private static let ordinaryPause = TimeSpan.milliseconds(500)
+    private static let ordinaryFreeze = TimeSpan.milliseconds(500)
     /// How long the job must run undisturbed under a lease before that lease is advised.
     private static let adviceTestTime = TimeSpan.minutes(10)
 
@@ -108,10 +108,10 @@ extension ClusterShape {
     }
 
     /// Returns this cluster with the shortest of the usual leases under which the job survives both the
-    /// outages and an ordinary pause; nil if there is none.
+    /// outages and an ordinary freeze; nil if there is none.
     package func advised() -> ClusterShape? {
         var shape = self
-        shape.outage = max(outage, Self.ordinaryPause)
+        shape.outage = max(outage, Self.ordinaryFreeze)
         for lease in JobMargin.roundLeases {
             shape.lease = lease
             shape.heartbeat = Setting.defaultHeartbeat(forLease: lease)

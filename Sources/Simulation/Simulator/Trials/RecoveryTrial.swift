@@ -15,9 +15,9 @@ struct RecoveryTrial {
         /// The others were running all along. They restart one after another, and must not give
         /// way.
         case mistaken
-        /// The others have been paused from the moment `since`, and their packets queue up. They
+        /// The others have been frozen from the moment `since`, and their packets queue up. They
         /// continue after the recovery, and must give way.
-        case pausedMajority(survivor: Int, since: Moment, stopsClocks: Bool)
+        case frozenMajority(survivor: Int, since: Moment, stopsClocks: Bool)
     }
 
     let kind: Kind
@@ -38,7 +38,7 @@ struct RecoveryTrial {
         switch kind {
         case .lostMajority: false
         case .mistaken: true
-        case .pausedMajority(_, _, let stopsClocks): stopsClocks
+        case .frozenMajority(_, _, let stopsClocks): stopsClocks
         }
     }
 }

@@ -8,7 +8,7 @@ import Paxos
 struct RecurringFault {
     enum Symptom: CaseIterable {
         /// The daemon is frozen.
-        case paused
+        case frozen
         /// The host receives no packets.
         case deaf
         /// The host's own packets are lost.
@@ -31,7 +31,7 @@ struct RecurringFault {
         case .deaf: packet.to == host
         case .mute: packet.from == host
         case .cutOff: packet.to == host || packet.from == host
-        case .paused, .latePackets, .slowDisk: false
+        case .frozen, .latePackets, .slowDisk: false
         }
     }
 

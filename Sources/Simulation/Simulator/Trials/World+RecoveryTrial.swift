@@ -33,11 +33,11 @@ extension World {
         else { return }
         // Only the last branch uses this, but drawing it there would change the meaning of seeds.
         let kind: RecoveryTrial.Kind = faultPRNG.flipCoin() ? .mistaken : .lostMajority
-        if plan.pausesMajorityInTrial, let leader {
+        if plan.freezesMajorityInTrial, let leader {
             // Only a survivor that has led leaves heartbeats in the sockets of the others.
-            pause(members, except: leader, stopsClocks: false, newest: newest)
+            freeze(members, except: leader, stopsClocks: false, newest: newest)
         } else if plan.stopsClocksInTrial {
-            pause(members, except: survivor, stopsClocks: true, newest: newest)
+            freeze(members, except: survivor, stopsClocks: true, newest: newest)
         } else {
             // Witnesses are rare, so one that is there is the survivor of a lost majority.
             let witness = voters.first { newest.state.member(hosts[$0].node)?.role == .witness }
@@ -66,8 +66,8 @@ extension World {
     }
 
     /// Freezes all members but the survivor, and begins the trial. The survivor is recovered only
-    /// in the first round, when the pause has become a long outage.
-    private mutating func pause(
+    /// in the first round, when the freeze has become a long outage.
+    private mutating func freeze(
         _ members: [Int],
         except survivor: Int,
         stopsClocks: Bool,
@@ -75,11 +75,11 @@ extension World {
     ) {
         let others = members.filter { $0 != survivor }
         for host in others {
-            log(.pausedForTrial, on: host, stopsClocks ? "FREEZES, with its clock" : "FREEZES")
-            hosts[host].process?.isPaused = true
+            log(.frozenForTrial, on: host, stopsClocks ? "FREEZES, with its clock" : "FREEZES")
+            hosts[host].process?.isFrozen = true
         }
         let trial = RecoveryTrial(
-            kind: .pausedMajority(survivor: survivor, since: now, stopsClocks: stopsClocks),
+            kind: .frozenMajority(survivor: survivor, since: now, stopsClocks: stopsClocks),
             others: others,
             newest: newest
         )
@@ -93,7 +93,7 @@ extension World {
     }
 
     /// Plays the next round. After a mistake, each round checks the others and restarts one of
-    /// them. A lost majority returns in round 0. With a paused majority, the survivor is recovered
+    /// them. A lost majority returns in round 0. With a frozen majority, the survivor is recovered
     /// in round 0, and the others continue in round 1. In both cases, one more round checks the
     /// outcome. If the survivor was a witness, a server then joins it.
     mutating func playRecoveryTrialRound() {
@@ -109,32 +109,32 @@ extension World {
                 isOver = true
             }
         case (.lostMajority, round: 0): bringBack(trial.others)
-        case (.pausedMajority(let survivor, _, let stopsClocks), round: 0):
-            recoverDuringPause(survivor, stopsClocks: stopsClocks)
-        case (.pausedMajority(_, let since, let stopsClocks), round: 1):
-            resume(trial.others, pausedSince: since, stopsClocks: stopsClocks)
-        case (.lostMajority, _), (.pausedMajority, _):
+        case (.frozenMajority(let survivor, _, let stopsClocks), round: 0):
+            recoverDuringFreeze(survivor, stopsClocks: stopsClocks)
+        case (.frozenMajority(_, let since, let stopsClocks), round: 1):
+            resume(trial.others, frozenSince: since, stopsClocks: stopsClocks)
+        case (.lostMajority, _), (.frozenMajority, _):
             returningHostsGiveWay(trial)
             joinRecoveredWitness(after: trial)
         }
     }
 
-    private mutating func recoverDuringPause(_ survivor: Int, stopsClocks: Bool) {
+    private mutating func recoverDuringFreeze(_ survivor: Int, stopsClocks: Bool) {
         runRecoverCommand(on: survivor)
         // The trial is off if the command was refused.
         isOver = !hasSeveralClusters
         startDaemon(on: survivor)
-        // A survivor that has been running for long reveals to the others that they were paused.
-        // Hosts whose clocks kept running must notice the pause without this help, so they continue
+        // A survivor that has been running for long reveals to the others that they were frozen.
+        // Hosts whose clocks kept running must notice the freeze without this help, so they continue
         // soon.
         schedule(.recoveryTrialRound, after: stopsClocks ? roundDuration : plan.lease / 2)
     }
 
-    private mutating func resume(_ paused: [Int], pausedSince since: Moment, stopsClocks: Bool) {
-        for host in paused where stopsClocks {
+    private mutating func resume(_ frozen: [Int], frozenSince since: Moment, stopsClocks: Bool) {
+        for host in frozen where stopsClocks {
             hosts[host].clock.standStill(from: since, until: now)
         }
-        for host in paused {
+        for host in frozen {
             if let run = hosts[host].process?.run { resumeDaemon(on: host, run: run) }
         }
         schedule(.recoveryTrialRound, after: certainLongOutage + roundDuration)

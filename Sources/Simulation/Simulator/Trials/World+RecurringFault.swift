@@ -71,13 +71,13 @@ extension World {
         return starts.count - excusedCount
     }
 
-    /// The fault follows the leadership, as if the job itself overloaded its host. The pauses are
+    /// The fault follows the leadership, as if the job itself overloaded its host. The freezes are
     /// too short for an election, so each new epoch is a hand-over.
     private mutating func sickenEveryLeader() {
         let firstEpoch = history.epoch
         for _ in 0..<hosts.count * Self.episodesPerLeader {
             let host = leader ?? hosts.startIndex
-            play(RecurringFault(host: host, symptom: .paused, duration: plan.lease * 2 / 3))
+            play(RecurringFault(host: host, symptom: .frozen, duration: plan.lease * 2 / 3))
         }
         sickClusterMovesOneRound(moves: Int(history.epoch - firstEpoch))
     }
@@ -88,7 +88,7 @@ extension World {
         guard violation == nil, let process = hosts[host].process else { return }
         log(.recurringFaultBegins, on: host, "IS SICK: \(episode.symptom), \(episode.duration)")
         recurringFault = episode
-        process.isPaused = episode.symptom == .paused
+        process.isFrozen = episode.symptom == .frozen
         if episode.symptom == .slowDisk {
             // Only a decree makes an idle host use its disk.
             let change = MemberChange(labels: [Label(key: "time", value: "\(now.timestamp)")])

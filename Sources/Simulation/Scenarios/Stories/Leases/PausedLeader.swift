@@ -14,7 +14,7 @@ extension Scenario {
         source: "M. Kleppmann, How to do distributed locking, 2016"
     ) {
         let stage = Stage("cluster n1 n2 n3")
-        stage.run("# n1 is paused", "pause n1")
+        stage.run("# n1 is paused", "freeze n1")
         stage.run(until: stage.leader == "n2" && stage.standing("n3") == .follower)
         stage.claim(
             "n1's page has the end of its lease, which came before n2 began to lead",

@@ -56,7 +56,7 @@ extension World {
     /// A stopping daemon that has given up on its units drops its lease at once, because each
     /// renewal would delay the next leader.
     func stopGivesUpLease(on host: Int) {
-        guard let process = hosts[host].process, !process.isPaused, leads(host) else { return }
+        guard let process = hosts[host].process, !process.isFrozen, leads(host) else { return }
         violate(.stopGivesUpLease, "\(hosts[host].node) has given up on its units, and still leads")
     }
 }

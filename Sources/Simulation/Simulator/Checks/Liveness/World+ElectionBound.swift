@@ -54,7 +54,7 @@ extension World {
 
     /// Whether a host abstains shortly after the faults, so that the bound must be extended.
     ///
-    /// A host that meets the survivor of a recovery just after a pause cannot tell how old its
+    /// A host that meets the survivor of a recovery just after a freeze cannot tell how old its
     /// queued messages are. It abstains for ten seconds or five leases, and then gives way, which
     /// means that it stops (R25, recovery).
     var isAnyHostAboutToGiveWay: Bool {

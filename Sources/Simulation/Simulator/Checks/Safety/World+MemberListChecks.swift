@@ -48,7 +48,9 @@ extension World {
 extension Plan {
     /// Whether a heartbeat can be later than the network's usual delay, so that no bound holds.
     fileprivate var delaysHeartbeatsWithoutLimit: Bool {
-        let delayingFaults: [Fault] = [.delay, .overtake, .pause, .halfPause, .halfAction, .replay]
+        let delayingFaults: [Fault] = [
+            .delay, .overtake, .freeze, .halfFreeze, .halfAction, .replay,
+        ]
         return !narrowLinks.isEmpty || profile == .sick || delayingFaults.contains(where: has)
     }
 }

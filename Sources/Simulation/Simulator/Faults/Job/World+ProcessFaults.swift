@@ -72,8 +72,8 @@ extension World {
         if jobPRNG.flipCoin() {
             let duration = jobPRNG.pickLogUniform(Self.shortestJobFault...Self.watchdogTimeout)
             stall(process, on: host, for: duration)
-            // If the daemon pauses too, the lease may end before that action.
-            if jobPRNG.flipCoin(), hosts[host].process?.isStarted == true { pauseDaemon(on: host) }
+            // If the daemon freezes too, the lease may end before that action.
+            if jobPRNG.flipCoin(), hosts[host].process?.isStarted == true { freezeDaemon(on: host) }
         } else {
             kill(process, on: host, for: Self.processRestartDelay)
         }

@@ -52,7 +52,7 @@ extension World {
 
     /// Stalls the daemon and all processes of the job at once, as in a stalled virtual machine.
     private mutating func stallHost(_ host: Int, _ daemon: DaemonProcess, for duration: TimeSpan) {
-        daemon.isPaused = true
+        daemon.isFrozen = true
         schedule(.resumeDaemon(host: host, run: daemon.run), after: duration)
         for process in jobSetup.processes where process != .daemon {
             let absence = process == .checker ? duration + Self.checkDuration : duration

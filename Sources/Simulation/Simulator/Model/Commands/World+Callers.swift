@@ -88,12 +88,12 @@ extension World {
         }
     }
 
-    /// Abandons a request that has no result yet. If the daemon is paused, the caller tries again
+    /// Abandons a request that has no result yet. If the daemon is frozen, the caller tries again
     /// later.
     private mutating func giveUp(_ id: RequestID, on host: Int) {
         guard let process = hosts[host].process, process.isStarted, commands[id]?.result == nil
         else { return }
-        if process.isPaused {
+        if process.isFrozen {
             schedule(.caller(.giveUp(id, host: host)), after: plan.lease)
         } else {
             step(host, .asked(.abandon(id)))

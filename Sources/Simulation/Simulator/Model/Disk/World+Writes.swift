@@ -24,12 +24,12 @@ extension World {
     }
 
     /// Repeats a stored record in the other copy, unless the process has ended, the disk is busy,
-    /// or a newer record has been stored in the meantime. A paused daemon tries again later.
+    /// or a newer record has been stored in the meantime. A frozen daemon tries again later.
     mutating func writeSecondCopy(of id: RecordID, on host: Int, run: UInt64) {
         guard let process = hosts[host].process, process.run == run, process.diskOperation == nil,
             process.recordSlots.stored == id
         else { return }
-        if process.isPaused {
+        if process.isFrozen {
             schedule(
                 .writeSecondCopy(host: host, run: run, record: id),
                 after: Self.secondCopyDelay
@@ -115,10 +115,10 @@ extension World {
         }
     }
 
-    /// Tells the replica how its write has ended. A paused daemon finds the result when it resumes.
+    /// Tells the replica how its write has ended. A frozen daemon finds the result when it resumes.
     mutating func deliverSyncResult(of id: RecordID, failed: Bool, to host: Int) {
         guard let process = hosts[host].process else { return }
-        if process.isPaused {
+        if process.isFrozen {
             process.inbox.append(.syncResult(id, failed: failed))
         } else if failed {
             process.knowsOfFailedSync = true

@@ -14,7 +14,7 @@ import Session
 final class DaemonProcess {
     typealias SimulatedReplica = Replica<MixDigest, JobPolicy>
 
-    /// An input that has arrived while the process was paused.
+    /// An input that has arrived while the process was frozen.
     enum PendingInput {
         case packet(Packet)
         case syncResult(RecordID, failed: Bool)
@@ -38,9 +38,9 @@ final class DaemonProcess {
     /// Whether the process exits as soon as the replica allows it, and leaves its page as it is.
     var isRestarting = false
 
-    // Pauses.
-    var isPaused = false
-    /// The effects of the last step that a pause has held back.
+    // Freezes.
+    var isFrozen = false
+    /// The effects of the last step that a freeze has held back.
     var pendingEffects: Slice<Effects>?
     var inbox: [PendingInput] = []
 
@@ -90,7 +90,7 @@ final class DaemonProcess {
     }
 
     /// Whether the replica can take an input now.
-    var isResponsive: Bool { isStarted && !isPaused }
+    var isResponsive: Bool { isStarted && !isFrozen }
 
     var renewedAt: Instant { inspect { $0.renewedAt } }
 

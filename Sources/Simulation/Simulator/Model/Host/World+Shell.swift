@@ -4,7 +4,7 @@ import Election
 import Paxos
 
 // The shell around a replica. Like the daemon, it gives the replica one input and carries out the
-// effects in their order. Unlike the daemon, it may crash or pause between any two of them.
+// effects in their order. Unlike the daemon, it may crash or freeze between any two of them.
 
 extension World {
     /// One in so many crashes in the middle of a step is a power failure, if the world has those.
@@ -34,7 +34,7 @@ extension World {
         stepJobControl(on: host)
     }
 
-    /// Lets the faults `halfStep` and `halfPause` strike after only some of the effects. Returns
+    /// Lets the faults `halfStep` and `halfFreeze` strike after only some of the effects. Returns
     /// whether one of them did.
     private mutating func interruptStep(
         of host: Int,
@@ -51,11 +51,11 @@ extension World {
             )
             return true
         }
-        if isStepInterrupted(by: .halfPause, on: host, effectCount: count) {
+        if isStepInterrupted(by: .halfFreeze, on: host, effectCount: count) {
             let performedCount = stepPRNG.below(count)
             perform(effects[..<performedCount], on: host)
             process.pendingEffects = effects[performedCount...]
-            pauseDaemon(on: host)
+            freezeDaemon(on: host)
             return true
         }
         return false

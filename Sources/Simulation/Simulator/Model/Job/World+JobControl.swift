@@ -63,7 +63,7 @@ extension World {
         process.isSteppingJob = true
         defer { process.isSteppingJob = false }
         for _ in 0..<Self.jobControlStepsMax {
-            guard hosts[host].process === process, !process.isPaused else { return }
+            guard hosts[host].process === process, !process.isFrozen else { return }
             recordLeaderChange()
             let effects = stepJobRules(on: host, process)
             if effects.isEmpty {

@@ -37,7 +37,7 @@ extension World {
         let program = hosts[host].jobRuntime.program
         let isStopping = program.exitsAt != nil
         guard program.holdsVirtualIP, !isStopping, let lease = leaseOnPage(of: host),
-            let process = hosts[host].process, !process.isPaused
+            let process = hosts[host].process, !process.isFrozen
         else { return }
         program.holdsVirtualIP = false
         program.abandonedVirtualIP = Program.AbandonedAddress(

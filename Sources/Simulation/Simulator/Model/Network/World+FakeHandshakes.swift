@@ -50,7 +50,7 @@ extension World {
     }
 
     /// Sends the first message of a handshake that is still open, and schedules its repetition. A
-    /// paused daemon skips the attempt. After the last attempt, a new handshake begins.
+    /// frozen daemon skips the attempt. After the last attempt, a new handshake begins.
     mutating func sendInitiation(of index: Int, attempt: Int) {
         let host = fakeSessions[index].initiator.host
         let peer = fakeSessions[index].responder.host
@@ -61,7 +61,7 @@ extension World {
         guard attempt < Self.attemptsPerHandshake else {
             return restartOpenHandshake(from: host, to: peer)
         }
-        if !process.isPaused {
+        if !process.isFrozen {
             sendToKnownAddress(.initiation(session: index), from: host, to: peer)
         }
         let interval = min(Self.firstRetryInterval * (1 << attempt), Self.longestRetryInterval)

@@ -68,8 +68,8 @@ extension World {
         logArrival(of: decoded, in: packet, number: message.number)
         let sender = fakeSessions[index].peer(of: host)
         observe(packet.sourceAddress, of: sender, on: host)
-        // The steps above may have ended or paused the process.
-        guard hosts[host].process === process, !process.isPaused else { return }
+        // The steps above may have ended or frozen the process.
+        guard hosts[host].process === process, !process.isFrozen else { return }
         deliver(decoded, to: host, from: sender, sessionStart: ownEnd.startedAt)
     }
 }

@@ -8,7 +8,7 @@ import Paxos
 //     transmit ── cuts and other faults ──▶ propagate ── narrow links, delay ──▶ arrive
 
 extension World {
-    /// How many inputs can wait for a paused daemon before its socket drops further packets.
+    /// How many inputs can wait for a frozen daemon before its socket drops further packets.
     private static let socketBufferCapacity = 200
 
     /// Sends a packet to one of its receiver's addresses, unless a cut or another fault loses it.
@@ -41,7 +41,7 @@ extension World {
     }
 
     /// Hands the packet to the daemon, or keeps it in the socket's buffer while the daemon is
-    /// paused. It is lost if the host has another address by now, the daemon is down or still
+    /// frozen. It is lost if the host has another address by now, the daemon is down or still
     /// starting, or the buffer is full.
     mutating func arrive(_ packet: Packet) {
         let host = packet.to
@@ -51,7 +51,7 @@ extension World {
         guard !isDelayedBeyondFaults(packet) else { return }
         guard let process = hosts[host].process else { return replyPortUnreachable(to: packet) }
         guard process.isStarted else { return }
-        if !process.isPaused {
+        if !process.isFrozen {
             receive(packet)
         } else if process.inbox.count < Self.socketBufferCapacity {
             process.inbox.append(.packet(packet))

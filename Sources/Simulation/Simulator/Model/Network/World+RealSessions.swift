@@ -112,8 +112,8 @@ extension World {
         guard let process = hosts[host].process else { return }
         for outgoing in effects.outgoing { send(outgoing, from: host, plaintext: nil) }
         for event in effects.events {
-            // Each step of the replica may end or pause the process.
-            guard hosts[host].process === process, !process.isPaused else { return }
+            // Each step of the replica may end or freeze the process.
+            guard hosts[host].process === process, !process.isFrozen else { return }
             switch event {
             case .message(let bytes, let session, let source):
                 let sender = NodeID(name: session.peer.name, key: session.peer.key)
@@ -121,7 +121,7 @@ extension World {
                 if let address = Resolver.address(at: source) {
                     observe(address, of: sender, on: host)
                 }
-                guard hosts[host].process === process, !process.isPaused else { return }
+                guard hosts[host].process === process, !process.isFrozen else { return }
                 guard let decoded = decodeIntact(bytes, on: host) else { continue }
                 logArrival(of: decoded, byteCount: bytes.count, on: host, from: sender)
                 deliver(decoded, to: host, from: sender, sessionStart: session.begun)

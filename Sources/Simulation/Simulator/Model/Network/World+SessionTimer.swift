@@ -9,7 +9,7 @@ extension World {
     /// Even a deadline in the past lets some time go by, so that the timer cannot stop the true time.
     private static let shortestSessionTimer = TimeSpan.microseconds(1)
 
-    /// How often the timer of a paused daemon tests whether the daemon has resumed.
+    /// How often the timer of a frozen daemon tests whether the daemon has resumed.
     private var resumePollInterval: TimeSpan { plan.lease / 10 }
 
     /// Must be called whenever the deadline may have changed. An earlier timer stays as it is.
@@ -23,13 +23,13 @@ extension World {
         queue.schedule(.sessionTimer(host: host, run: process.run), at: moment)
     }
 
-    /// Wakes the sessions, or tries again later if the daemon is paused. A timer that an earlier
+    /// Wakes the sessions, or tries again later if the daemon is frozen. A timer that an earlier
     /// timer has replaced is ignored.
     mutating func fireSessionTimer(on host: Int, run: UInt64) {
         guard let process = hosts[host].process, process.run == run,
             process.sessionLayer?.timerAt == now
         else { return }
-        guard !process.isPaused else {
+        guard !process.isFrozen else {
             let retryAt = now + resumePollInterval
             process.sessionLayer?.timerAt = retryAt
             return queue.schedule(.sessionTimer(host: host, run: run), at: retryAt)

@@ -48,7 +48,7 @@ struct HostClock {
         self.ppm = ppm
     }
 
-    /// Makes the clock lose the time between two moments, as in a paused virtual machine.
+    /// Makes the clock lose the time between two moments, as in a frozen virtual machine.
     mutating func standStill(from start: Moment, until end: Moment) {
         anchorReading = reading(at: start)
         anchor = end

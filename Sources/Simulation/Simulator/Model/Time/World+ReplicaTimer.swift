@@ -29,7 +29,7 @@ extension World {
         queue.schedule(.replicaTimer(host: host, run: process.run), at: moment)
     }
 
-    /// Steps the replica if its deadline has come, and otherwise sets the timer again. A paused
+    /// Steps the replica if its deadline has come, and otherwise sets the timer again. A frozen
     /// daemon notices the timer when it resumes. A timer that an earlier timer has replaced is
     /// ignored.
     mutating func fireReplicaTimer(on host: Int, run: UInt64) {
@@ -37,7 +37,7 @@ extension World {
             return
         }
         process.timerAt = nil
-        guard !process.isPaused else { return process.inbox.append(.timer) }
+        guard !process.isFrozen else { return process.inbox.append(.timer) }
         guard let deadline = process.deadline else { return }
         if deadline <= localTime(on: host) {
             step(host, .deadline)

@@ -108,9 +108,9 @@ package struct Plan: Sendable {
     /// Whether the fault `recovery` does nothing, so that the world ends with a `RecoveryTrial`.
     var leavesRecoveryToTrial: Bool { seed.isMultiple(of: 3) }
 
-    /// Whether that trial pauses the majority, which a fifth of them do.
-    var pausesMajorityInTrial: Bool { seed % 5 == 1 }
-    /// Whether that trial both pauses the majority and stops its clocks, which another fifth do.
+    /// Whether that trial freezes the majority, which a fifth of them do.
+    var freezesMajorityInTrial: Bool { seed % 5 == 1 }
+    /// Whether that trial both freezes the majority and stops its clocks, which another fifth do.
     var stopsClocksInTrial: Bool { seed % 5 == 2 }
 
     /// Returns the same plan with fewer founders, fewer faults or less time for them.

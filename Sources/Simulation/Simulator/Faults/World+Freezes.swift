@@ -7,24 +7,24 @@ import Paxos
 // and its inputs wait in its inbox.
 
 extension World {
-    /// Pauses the daemon for a random time.
-    mutating func pauseDaemon(on host: Int) {
-        guard let process = hosts[host].process, !process.isPaused else { return }
-        log(.paused, on: host, "IS PAUSED")
-        process.isPaused = true
+    /// Freezes the daemon for a random time.
+    mutating func freezeDaemon(on host: Int) {
+        guard let process = hosts[host].process, !process.isFrozen else { return }
+        log(.frozen, on: host, "IS FROZEN")
+        process.isFrozen = true
         let duration = faultPRNG.pickLogUniform(plan.shortestStall...plan.longestStall)
         schedule(.resumeDaemon(host: host, run: process.run), after: duration)
     }
 
     /// Lets the daemon finish its interrupted step, and then handle the inputs that have waited.
     mutating func resumeDaemon(on host: Int, run: UInt64) {
-        guard let process = hosts[host].process, process.run == run, process.isPaused else {
+        guard let process = hosts[host].process, process.run == run, process.isFrozen else {
             return
         }
         log(.resumed, on: host, "CONTINUES")
         let inbox = process.inbox
         process.inbox = []
-        process.isPaused = false
+        process.isFrozen = false
         if let effects = process.pendingEffects.take() { perform(effects, on: host) }
         wake(.daemon, on: host)
         // A real daemon may notice its expired timer before or after the waiting packets.
@@ -40,11 +40,11 @@ extension World {
         if hosts[host].process === process { setReplicaTimer(on: host) }
     }
 
-    /// Delivers an input that has waited. If the previous input has paused the daemon again, the input
+    /// Delivers an input that has waited. If the previous input has frozen the daemon again, the input
     /// returns to the inbox instead.
     private mutating func deliverOrRequeue(_ input: DaemonProcess.PendingInput, to host: Int) {
         guard let process = hosts[host].process else { return }
-        guard !process.isPaused else { return process.inbox.append(input) }
+        guard !process.isFrozen else { return process.inbox.append(input) }
         switch input {
         case .packet(let packet): receive(packet)
         case .syncResult(let id, let failed): deliverSyncResult(of: id, failed: failed, to: host)
