@@ -128,7 +128,7 @@ async def watch(*, socket: _Path = None) -> AsyncGenerator[Event, None]:
 
 
 class Hold(_Holder):
-    """`electd.Hold` for `async with` and `async for`. A cancelled wait loses no notice, and keeps the claim."""
+    """`electd.Hold` for `async with` and `async for`. A cancelled wait loses no notice, and keeps the hold."""
 
     async def next(self, timeout: float | None = None) -> Notice | None:
         """Returns the next notice, or None after `timeout` seconds or if the hold is closed."""

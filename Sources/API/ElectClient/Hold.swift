@@ -18,7 +18,7 @@ public enum HoldNotice: Hashable, Sendable {
     case gap
 }
 
-/// A claim on the leadership, for which electd waits before a planned hand-over.
+/// A hold on the leadership, for which electd waits before a planned hand-over.
 ///
 /// This is the low level, whose calls block a thread. Most programs should use
 /// ``Electd/lead(program:socket:onOverrun:log:work:)`` instead.
@@ -26,7 +26,7 @@ public enum HoldNotice: Hashable, Sendable {
 /// Start the job when ``next(timeout:)`` returns `held`, unless it is already running. After `letGo`
 /// or `lost`, stop the job, and then call ``letGo()``.
 ///
-/// The claim lasts as long as the value, across leadership changes and restarts of electd.
+/// The hold lasts as long as the value, across leadership changes and restarts of electd.
 ///
 /// Without a renewal, `lost` comes when a third of the leader's share of the lease is left, even if
 /// electd is dead or hangs. A hand-over then waits until the program lets go or asks for the next
@@ -66,7 +66,7 @@ public struct Hold: ~Copyable {
 
     /// The time between two reads of the page.
     private static let pollInterval = TimeSpan.milliseconds(20)
-    /// The time before the next claim, while electd refuses to let the job start.
+    /// The time before the next attempt, while electd refuses to let the job start.
     private static let retryDelay = TimeSpan.milliseconds(100)
 
     /// Makes this host a candidate for a program, as `electctl run --as` does.
@@ -237,7 +237,7 @@ public struct Hold: ~Copyable {
         }
     }
 
-    /// Allows the hand-over. The next call of ``next(timeout:)`` claims the next leadership of this
+    /// Allows the hand-over. The next call of ``next(timeout:)`` asks for the next leadership of this
     /// host.
     public mutating func letGo() {
         phase = .waiting

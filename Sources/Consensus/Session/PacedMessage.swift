@@ -73,7 +73,7 @@ struct PacedMessage: Sendable {
 
     /// Returns whether the message may be retransmitted without pacing. This is allowed only once,
     /// to avoid flooding a slow link.
-    mutating func claimImmediateCopy() -> Bool {
+    mutating func takeImmediateCopy() -> Bool {
         defer { hasSentImmediateCopy = true }
         return !hasSentImmediateCopy
     }

@@ -29,9 +29,9 @@ public enum MachineBinding {
 
     /// Binds the directory to this machine, unless it is bound already.
     ///
-    /// During a first boot the ID is only in memory, and a power cut would replace it. The claim
+    /// During a first boot the ID is only in memory, and a power cut would replace it. The binding
     /// then stays pending, as it does forever on a machine that gets a new ID at each boot.
-    public static func claim(_ path: String) throws(SystemError) {
+    public static func bind(_ path: String) throws(SystemError) {
         guard let machineHash else { return }
         let directory = try Directory.create(path, mode: 0o700)
         if try directory.contains(file) {
@@ -44,13 +44,13 @@ public enum MachineBinding {
         }
     }
 
-    public static func hasPendingClaim(_ path: String) -> Bool {
+    public static func hasPendingBinding(_ path: String) -> Bool {
         FileSystem.exists("\(path)/\(pendingFile)")
     }
 
-    /// Repeats a pending claim. After an error the claim is still pending, for the next call.
-    public static func retryPendingClaim(_ path: String) throws(SystemError) {
-        if hasPendingClaim(path) { try claim(path) }
+    /// Repeats a pending binding. After an error the binding is still pending, for the next call.
+    public static func retryPendingBinding(_ path: String) throws(SystemError) {
+        if hasPendingBinding(path) { try bind(path) }
     }
 
     /// Why electd must not start on this directory; nil if it may.

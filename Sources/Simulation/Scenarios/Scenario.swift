@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// A story from the literature, played by the real code: a script, a drawing of what happened, and
-/// claims that are checked.
+/// conclusions that are checked.
 package struct Scenario: Sendable {
     /// The name on the command line.
     package let name: String

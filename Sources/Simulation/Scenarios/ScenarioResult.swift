@@ -1,24 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The result of playing a scenario: a diagram and some checked claims for each of its acts.
+/// The result of playing a scenario: a diagram and some checked conclusions for each of its acts.
 package struct ScenarioResult {
     let scenario: String
     let summary: String
     let source: String
     package let acts: [Act]
 
-    /// Whether every claim holds.
-    package var holds: Bool { acts.allSatisfy { $0.claims.allSatisfy(\.holds) } }
+    /// Whether every conclusion holds.
+    package var holds: Bool { acts.allSatisfy { $0.conclusions.allSatisfy(\.holds) } }
 
-    /// The diagrams, each followed by its claims.
+    /// The diagrams, each followed by its conclusions.
     package var text: String {
         var text = "\(scenario)\n\n\(summary)\nSource: \(source)\n"
         for act in acts {
             text += "\n"
             if let title = act.title { text += "\(title)\n\n" }
             text += act.diagram.text + "\n"
-            for claim in act.claims {
-                text += (claim.holds ? "holds:  " : "BROKEN: ") + claim.summary + "\n"
+            for conclusion in act.conclusions {
+                text += (conclusion.holds ? "holds:  " : "BROKEN: ") + conclusion.summary + "\n"
             }
         }
         return text
@@ -32,11 +32,11 @@ package struct ScenarioResult {
 package struct Act {
     let title: String?
     let diagram: Diagram
-    package let claims: [Claim]
+    package let conclusions: [Conclusion]
 }
 
 /// A sentence about what has happened in an act, and whether it is true.
-package struct Claim {
+package struct Conclusion {
     package let summary: String
     package let holds: Bool
 }

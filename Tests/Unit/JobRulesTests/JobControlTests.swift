@@ -64,7 +64,7 @@ import Testing
     }
 
     @Test(
-        "the time that KeepHold allows is stored before the reply, and a later Hold replaces the claim"
+        "the time that KeepHold allows is stored before the reply, and a later Hold replaces that call"
     )
     func kept() {
         let lease = JobControl.Lease(

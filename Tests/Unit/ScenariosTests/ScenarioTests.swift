@@ -12,13 +12,13 @@ import Testing
 struct ScenarioTests {
     static let names = Scenario.all.map(\.name)
 
-    @Test("every claim of a story holds", arguments: names)
-    func claims(name: String) throws {
+    @Test("every conclusion of a story holds", arguments: names)
+    func conclusions(name: String) throws {
         let result = try #require(Scenario.named(name)).perform()
         #expect(!result.acts.isEmpty)
         for act in result.acts {
-            #expect(!act.claims.isEmpty, "an act without a claim")
-            for claim in act.claims { #expect(claim.holds, "\(claim.summary)") }
+            #expect(!act.conclusions.isEmpty, "an act without a conclusion")
+            for conclusion in act.conclusions { #expect(conclusion.holds, "\(conclusion.summary)") }
         }
         #expect(result.holds)
     }
@@ -33,8 +33,8 @@ struct ScenarioTests {
         #expect(scenario.perform().text == text)
     }
 
-    @Test("a claim that does not hold is marked in the text and fails the story")
-    func brokenClaim() {
+    @Test("a conclusion that does not hold is marked in the text and fails the story")
+    func brokenConclusion() {
         let result = Self.makeResult(holds: false)
         #expect(result.text.contains("holds:  n1's value is chosen\nBROKEN: 1 < 0 & 0 > 1\n"))
         #expect(!result.holds)
@@ -53,8 +53,8 @@ struct ScenarioTests {
         var stage = PaxosNode.stage(["n1", "n2", "n3"])
         stage.run(on: "n1") { $0.propose("A") }
         stage.deliverAll()
-        stage.claim("n1's value is chosen", stage["n1"].chosen == "A")
-        stage.claim("1 < 0 & 0 > 1", holds)
+        stage.conclude("n1's value is chosen", stage["n1"].chosen == "A")
+        stage.conclude("1 < 0 & 0 > 1", holds)
         let act = stage.finishAct()
         return ScenarioResult(scenario: "test", summary: "A test.", source: "here", acts: [act])
     }

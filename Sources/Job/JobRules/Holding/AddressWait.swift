@@ -48,13 +48,13 @@ struct AddressWait {
     /// Keeps the note up to date. The wait begins when a holder is killed, and an inherited wait ends
     /// when exactly the noted addresses are held again.
     mutating func update(
-        _ claims: [Claim],
+        _ calls: [HoldCall],
         leaseEnd: Instant,
         at now: Instant
     ) -> [JobControl.Effect] {
         let old = note
         var effects: [JobControl.Effect] = []
-        let holders = claims.filter { $0.method == .holdAddress && $0.delaysHandover }
+        let holders = calls.filter { $0.method == .holdAddress && $0.delaysHandover }
         let digest = AddressNote.digest(of: holders.compactMap(\.address))
         if !holders.isEmpty {
             note.endsBy = max(note.endsBy, Self.expiry(leaseEnd: leaseEnd, at: now))

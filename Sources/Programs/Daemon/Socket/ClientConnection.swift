@@ -15,7 +15,7 @@ final class ClientConnection {
         case none
         case leader(WaitLeader, until: Instant?)
         case events
-        /// A change of the program's hold on the leadership; Claim.swift explains both kinds.
+        /// A change of the program's hold on the leadership; HoldCall.swift explains both kinds.
         case hold
         case keepHold
         case command(AwaitedCommand)

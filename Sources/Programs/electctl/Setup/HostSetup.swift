@@ -220,7 +220,7 @@ struct HostSetup: ~Copyable {
     /// Writes the additions, and then these keys if the host has none. electd starts only with a
     /// key, so it never runs with half of the configuration.
     func write(keys new: [ClusterKey]) throws(Failure) {
-        try Service(reading: options.file)?.claim(configuration.stateDirectory)
+        try Service(reading: options.file)?.bind(configuration.stateDirectory)
         do throws(SystemError) {
             if !additions.isEmpty { try writeAdditions() }
             guard keys == nil else { return }

@@ -56,7 +56,7 @@ struct InitCommand: ParsableCommand {
         let path = configuration.stateDirectory
         // Prepare the state first, so that no new key is created if the command is refused.
         let founding = try list.prepare(configuration.nodeName, at: path)
-        if founding.isNew, host.stateDir == nil { try Service(reading: host.file)?.claim(path) }
+        if founding.isNew, host.stateDir == nil { try Service(reading: host.file)?.bind(path) }
         let ofService: String? = host.file.belongsToService ? configuration.keySource : nil
         let key = KeyFile.ownCredential ?? ofService ?? configuration.clusterKeyPath
         let isKeyNew = try key == configuration.clusterKeyPath && makeClusterKey(key)

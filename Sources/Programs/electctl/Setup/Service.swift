@@ -19,8 +19,8 @@ struct Service {
 
     /// Ties the state directory to this machine. A container without systemd is left out, because
     /// its machine id may change with its image.
-    func claim(_ stateDirectory: String) throws(Failure) {
-        do { try MachineBinding.claim(stateDirectory) } catch { throw Failure(error) }
+    func bind(_ stateDirectory: String) throws(Failure) {
+        do { try MachineBinding.bind(stateDirectory) } catch { throw Failure(error) }
     }
 
     func isMasked(_ service: Instance.Service) -> Bool {

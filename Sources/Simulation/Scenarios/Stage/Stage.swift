@@ -51,7 +51,7 @@ final class Stage {
     var diagramStart = Instant.zero
     /// For each run, the numbers of its messages that the diagram has shown arriving.
     var drawnMessages: [UInt64: Set<UInt64>] = [:]
-    var claims: [Claim] = []
+    var conclusions: [Conclusion] = []
 
     func host(_ label: String) -> Host? { hosts.first { $0.label == label } }
 

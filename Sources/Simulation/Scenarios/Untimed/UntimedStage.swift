@@ -18,7 +18,7 @@ struct UntimedStage<Node: UntimedNode> {
     /// Advances with each step that is drawn, because only events of one step may share a row.
     private var time = TimeSpan.zero
     private var diagram: Diagram
-    private var claims: [Claim] = []
+    private var conclusions: [Conclusion] = []
 
     /// - Parameter makeNode: Makes the node of each name.
     init(_ names: [String], makeNode: (String) -> Node) {
@@ -97,14 +97,14 @@ struct UntimedStage<Node: UntimedNode> {
         diagram.add(.note(text), at: time)
     }
 
-    mutating func claim(_ summary: String, _ holds: Bool) {
-        claims.append(Claim(summary: summary, holds: holds))
+    mutating func conclude(_ summary: String, _ holds: Bool) {
+        conclusions.append(Conclusion(summary: summary, holds: holds))
     }
 
-    /// Ends the act. It adds no claims of safety, because some protocols here are meant to be
+    /// Ends the act. It adds no conclusions of safety, because some protocols here are meant to be
     /// unsafe.
     consuming func finishAct(_ title: String? = nil) -> Act {
-        Act(title: title, diagram: diagram, claims: claims)
+        Act(title: title, diagram: diagram, conclusions: conclusions)
     }
 
     // The network.

@@ -7,7 +7,7 @@ import Scenarios
 struct ScenarioCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "scenario",
-        abstract: "Play a story from the literature, draw it, and check its claims.",
+        abstract: "Play a story from the literature, draw it, and check its conclusions.",
         discussion: "Without a name it lists the stories."
     )
 

@@ -45,11 +45,11 @@ extension Scenario {
         stage.send(.request, from: "n5", to: "n5", "n4", "n3")
         stage.deliverAll()
         for name in ["n1", "n5"] { stage.annotate(name, .trouble, "leads") }
-        stage.claim(
+        stage.conclude(
             "n1 and n5 both count three of five: two lead",
             stage["n1"].leads && stage["n5"].leads
         )
-        stage.claim(
+        stage.conclude(
             "n3 is in both majorities",
             stage["n1"].supporters.contains("n3") && stage["n5"].supporters.contains("n3")
         )
@@ -75,11 +75,11 @@ extension Scenario {
         stage.deliver(from: "n5", to: "n4", "n3")
         stage.deliverAll()
         stage.annotate("n5", .decision, "B is chosen")
-        stage.claim(
+        stage.conclude(
             "n3 promised both and accepts the higher one only: B is chosen",
             stage["n5"].chosen == "B"
         )
-        stage.claim("n1 has two of five, and knows that it has lost", stage["n1"].chosen == nil)
+        stage.conclude("n1 has two of five, and knows that it has lost", stage["n1"].chosen == nil)
         return stage.finishAct("The same with ballots")
     }
 
@@ -101,13 +101,13 @@ extension Scenario {
         // The Prepare of n1 reaches n3 only after n3 has promised the ballot of n4.
         stage.run(until: stage["n3"].record.promised.owner.name == "n4")
         stage.run("unhold", "deliver")
-        stage.claim("n4 leads with n3 and n5", soon: stage.leader == "n4")
-        stage.claim(
+        stage.conclude("n4 leads with n3 and n5", soon: stage.leader == "n4")
+        stage.conclude(
             "n1, which was chosen to lead and reaches only n2, does not lead",
             stage.standing("n1") == .unsure
         )
         stage.run("# the cut heals", "heal")
-        stage.claim("all follow n4", soon: stage.commonLeader == "n4")
+        stage.conclude("all follow n4", soon: stage.commonLeader == "n4")
         return stage.finishAct("The same with hosts")
     }
 }

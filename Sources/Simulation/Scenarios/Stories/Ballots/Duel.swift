@@ -32,11 +32,11 @@ extension Scenario {
             stage.deliver(from: "n2", to: proposer.name, where: \.isDenial)
             swap(&proposer, &rival)
         }
-        stage.claim(
+        stage.conclude(
             "\(rounds + 1) ballots were promised by a majority, each above the one before",
             stage["n2"].acceptor.promised.round == UInt64(rounds) + 1
         )
-        stage.claim(
+        stage.conclude(
             "no host accepted the value of another one, and nothing is chosen",
             stage["n2"].acceptor.accepted == nil && stage.nodes.allSatisfy { $0.chosen == nil }
         )
@@ -47,9 +47,9 @@ extension Scenario {
         let stage = Stage("cluster n1 n2 n3", "show canvass")
         stage.run("crash n1")
         let oldBallot = stage["n3"].record.promised
-        stage.claim("n2 leads, n3 follows", soon: stage.commonLeader == "n2")
+        stage.conclude("n2 leads, n3 follows", soon: stage.commonLeader == "n2")
         let newBallot = stage["n3"].record.promised
-        stage.claim(
+        stage.conclude(
             "it took one ballot: the next round after the old leader's",
             newBallot.round == oldBallot.round + 1 && newBallot.owner.name == "n2"
         )

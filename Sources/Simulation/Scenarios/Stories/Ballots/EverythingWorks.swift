@@ -15,12 +15,12 @@ extension Scenario {
     ) {
         let stage = Stage("nodes n1 n2 n3", "show canvass heartbeat ack")
         stage.run("start")
-        stage.claim("n1 leads, n2 and n3 follow it", soon: stage.commonLeader == "n1")
-        stage.claim(
+        stage.conclude("n1 leads, n2 and n3 follow it", soon: stage.commonLeader == "n1")
+        stage.conclude(
             "all three hold the same decree 1 on disk",
             stage.hosts.allSatisfy { $0.slot == 1 && $0.record.decided == stage.decree(inSlot: 1) }
         )
-        stage.claim("the epoch is 1", stage["n1"].epoch == 1)
+        stage.conclude("the epoch is 1", stage["n1"].epoch == 1)
         return [stage.finishAct()]
     }
 }

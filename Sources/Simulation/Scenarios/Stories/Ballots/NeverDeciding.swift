@@ -28,16 +28,16 @@ extension Scenario {
             stage.run(until: ["n2", "n3"].allSatisfy { stage[$0].record.promised > ballot })
             stage.run("deliver")
         }
-        stage.claim(
+        stage.conclude(
             "after \(rounds) ballots, each above the one before, nothing is chosen",
             ballots == ballots.sorted() && Set(ballots).count == rounds
                 && stage.decree(inSlot: 2) == nil
         )
-        stage.claim("no host led in this time", stage.ledEpochs.isEmpty)
+        stage.conclude("no host led in this time", stage.ledEpochs.isEmpty)
         stage.run("# the adversary stops: from here on every message comes in time", "unhold")
         let adversaryStoppedAt = stage.now
         stage.run(until: stage.commonLeader != nil)
-        stage.claim(
+        stage.conclude(
             "within two leases after that, one host leads and the other follows",
             stage.now - adversaryStoppedAt < stage.settings.lease * 2
         )

@@ -19,21 +19,21 @@ extension Scenario {
         stage.run(until: stage.inFlight.contains { $0.kind == .accept })
         stage.run("crash n2", "heal")
         stage.run(until: stage["n3"].record.accepted != nil)
-        stage.claim(
+        stage.conclude(
             "of the live hosts only n3 has accepted, so nothing is chosen for slot 2",
             stage.decree(inSlot: 2) == nil && stage["n4"].record.accepted == nil
         )
         stage.run(until: stage.commonLeader != nil)
-        stage.claim(
+        stage.conclude(
             "slot 2 has the decree that n2 proposed: n2 leads, epoch 2",
             stage.decree(inSlot: 2).map { $0.leader.name == "n2" && $0.epoch == 2 } ?? false
         )
-        stage.claim(
+        stage.conclude(
             "slot 3 names the real leader, in epoch 3, and the others follow it",
             stage.decree(inSlot: 3).map { $0.leader.name == stage.commonLeader && $0.epoch == 3 }
                 ?? false
         )
-        stage.claim("no host ever led in epoch 2", !stage.ledEpochs.contains(2))
+        stage.conclude("no host ever led in epoch 2", !stage.ledEpochs.contains(2))
         return [stage.finishAct()]
     }
 }

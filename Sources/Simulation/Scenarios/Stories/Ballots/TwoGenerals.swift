@@ -22,19 +22,19 @@ extension Scenario {
         let canSenderTell = (1...messageCount).contains { number in
             let afterArrival = sender(ofMessage: number, isLost: false)
             let afterLoss = sender(ofMessage: number, isLost: true)
-            // If the message was never sent, the claim must fail too.
+            // If the message was never sent, the conclusion must fail too.
             guard let afterArrival else { return true }
             return afterArrival.replica != afterLoss?.replica
         }
         let stage = Stage("cluster n1 n2", "show heartbeat ack")
         stage.run("ask n1 set n2 address=n2:9999", "advance 100ms")
         stage.run("# from here on every message is lost", "partition n1 | n2", "advance 1s")
-        stage.claim(
+        stage.conclude(
             "after each of \(messageCount) messages the sender had the same state, whether it came or was lost",
             !canSenderTell
         )
-        stage.claim("after the cut both hosts say unsure", stage.areAllUnsure)
-        stage.claim(
+        stage.conclude("after the cut both hosts say unsure", stage.areAllUnsure)
+        stage.conclude(
             "the decision stays: both hold decree 2",
             stage.hosts.allSatisfy { $0.slot == 2 }
         )

@@ -16,20 +16,20 @@ extension Scenario {
         let stage = Stage("cluster n1 n2 n3")
         // Any command would do; this one gives n3 another address. The cuts keep the decision secret.
         stage.run("cut n1>* decided", "cut n1>* heartbeat", "ask n1 set n3 address=n3:9999")
-        stage.claim(
+        stage.conclude(
             "n1 has reported the change as done",
             soon: stage.results(on: "n1") == [.done(slot: 2)]
         )
         stage.run("crash n1", "heal")
         // These are the newest slots of n1, n2 and n3.
-        stage.claim("only n1 had the decree", stage.hosts.map(\.slot) == [2, 1, 1])
+        stage.conclude("only n1 had the decree", stage.hosts.map(\.slot) == [2, 1, 1])
         let confirmed = stage["n1"].record.decided
         stage.run(until: stage.commonLeader == "n2")
-        stage.claim(
+        stage.conclude(
             "n2 comes to the same decree 2",
             stage.events.contains { $0.host == "n2" && $0.event == confirmed.map(Event.decided) }
         )
-        stage.claim(
+        stage.conclude(
             "n2 leads by decree 3, which has the change that n1 reported as done",
             stage["n2"].slot == 3 && stage["n2"].member(named: "n3")?.addresses == ["n3:9999"]
         )

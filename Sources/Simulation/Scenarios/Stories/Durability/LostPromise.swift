@@ -36,7 +36,7 @@ extension Scenario {
         stage.deliver(from: "n1", to: "n2", late: true, where: \.isAccept)
         stage.deliver(from: "n2", to: "n1")
         stage.annotate("n1", .trouble, "A is chosen")
-        stage.claim(
+        stage.conclude(
             "n1 counted a majority for A, n3 one for B: two values are chosen",
             stage["n1"].chosen == "A" && stage["n3"].chosen == "B"
         )
@@ -49,22 +49,22 @@ extension Scenario {
         stage.run("crash n3", "wipe n3", "start n3")
         stage.run(until: stage["n3"].record.decided != nil)
         stage.run("advance 50ms")
-        stage.claim(
+        stage.conclude(
             "n3 has its old name and another key, and knows the decree",
             stage["n3"].member.id.name == oldID.name && stage["n3"].member.id != oldID
                 && stage["n3"].record.decided == stage["n1"].record.decided
         )
         stage.run("crash n1", "advance 2s")
-        stage.claim(
+        stage.conclude(
             "without n1 two hosts run, but only one voter: no host leads, and both say unsure",
             stage.areAllUnsure
         )
-        stage.claim(
+        stage.conclude(
             "n3 has promised nothing and accepted nothing",
             stage["n3"].record.promised == .zero && stage["n3"].record.accepted == nil
         )
         stage.run("start n1")
-        stage.claim("with n1 back there is a leader again", soon: stage.leader != nil)
+        stage.conclude("with n1 back there is a leader again", soon: stage.leader != nil)
         return stage.finishAct("A host that has lost its disk")
     }
 }

@@ -18,22 +18,22 @@ extension Scenario {
         stage.run("cut *>* accepted", "ask n1 set n3 address=n3:9999")
         stage.run(until: stage["n2"].record.accepted != nil && stage["n3"].record.accepted != nil)
         let chosen = stage["n2"].record.accepted?.value
-        stage.claim(
+        stage.conclude(
             "decree 2 is chosen: a majority has it on disk",
             chosen?.slot == 2 && chosen == stage["n3"].record.accepted?.value
         )
-        stage.claim(
+        stage.conclude(
             "no host knows it: for each of them decree 1 is the newest",
             stage.hosts.allSatisfy { $0.slot == 1 }
         )
         stage.run("crash", "heal", "advance 100ms")
         stage.run("# n2 and n3 come back, n1 does not", "start n2 n3")
         stage.run(until: stage.commonLeader != nil)
-        stage.claim(
+        stage.conclude(
             "slot 2 still has the decree that was chosen",
             stage.decree(inSlot: 2) == chosen
         )
-        stage.claim(
+        stage.conclude(
             "the new leader's decree has the change that was asked for",
             stage["n2"].slot == 3 && stage["n2"].member(named: "n3")?.addresses == ["n3:9999"]
         )

@@ -17,18 +17,18 @@ extension Scenario {
         let stage = Stage("cluster n1 n2 n3", "show canvass")
         let promised = stage["n2"].record.promised
         stage.run("# the switch fails between n1 and n3", "partition n1 | n3", "advance 1500ms")
-        stage.claim(
+        stage.conclude(
             "n1 led all the time, in epoch 1",
             stage.leader == "n1" && !stage.hasCeasedToLead("n1") && stage["n1"].epoch == 1
         )
-        stage.claim("n2 follows it", stage.standing("n2") == .follower)
-        stage.claim("n3, which hears no leader, says unsure", stage.standing("n3") == .unsure)
-        stage.claim(
+        stage.conclude("n2 follows it", stage.standing("n2") == .follower)
+        stage.conclude("n3, which hears no leader, says unsure", stage.standing("n3") == .unsure)
+        stage.conclude(
             "n3 took no ballot, and n2 was never asked to promise one",
             stage["n3"].record.promised == promised && stage["n2"].record.promised == promised
         )
         stage.run("# the switch works again", "heal")
-        stage.claim("n3 follows n1, still in epoch 1", soon: stage.commonLeader == "n1")
+        stage.conclude("n3 follows n1, still in epoch 1", soon: stage.commonLeader == "n1")
         return [stage.finishAct()]
     }
 }

@@ -16,16 +16,16 @@ extension Scenario {
         let stage = Stage("cluster n1 n2 n3")
         stage.run("# n1 is paused", "freeze n1")
         stage.run(until: stage.leader == "n2" && stage.standing("n3") == .follower)
-        stage.claim(
+        stage.conclude(
             "n1's page has the end of its lease, which came before n2 began to lead",
             stage["n1"].page.standing == .leader && !stage["n1"].leads(stage.now)
         )
-        stage.claim(
+        stage.conclude(
             "n1 answers unsure even before it has received a message",
             stage.standing("n1") == .unsure
         )
         stage.run("advance 20ms", "resume n1")
-        stage.claim(
+        stage.conclude(
             "n1 follows n2, in epoch 2",
             soon: stage.commonLeader == "n2" && stage["n1"].epoch == 2
         )

@@ -71,11 +71,11 @@ extension Scenario {
         stage.deliver(from: "reader", to: "n1")
         stage.deliver(from: "n1", to: "reader")
         stage.annotate("reader", .trouble, "a stale read")
-        stage.claim(
+        stage.conclude(
             "n1 and n2 both believe that they lead",
             stage["n1"].leads && stage["n2"].leads
         )
-        stage.claim(
+        stage.conclude(
             "the reader gets x = 1 after a majority has stored x = 2",
             stage["reader"].valueRead == 1 && stage["n2"].x == 2 && stage["n3"].x == 2
         )
@@ -99,17 +99,17 @@ extension Scenario {
             if stage.standing("n2") == .leader { newLeaseStart = stage.now - cutTime }
         }
         stage.run(until: stage.standing("n3") == .follower)
-        stage.claim("the reader never heard leader from both", oldLeaseEnd < newLeaseStart)
-        stage.claim(
+        stage.conclude("the reader never heard leader from both", oldLeaseEnd < newLeaseStart)
+        stage.conclude(
             "n1 said leader for \(oldLeaseEnd) after the cut and then unsure, less than a lease of "
                 + "\(stage.settings.lease)",
             oldLeaseEnd < stage.settings.lease && stage.standing("n1") == .unsure
         )
-        stage.claim(
+        stage.conclude(
             "n2 said leader \(newLeaseStart) after the cut, later than that",
             stage.standing("n2") == .leader
         )
-        stage.claim(
+        stage.conclude(
             "the epochs show which of the two is newer: 1 is less than 2",
             stage["n1"].epoch == 1 && stage["n2"].epoch == 2
         )

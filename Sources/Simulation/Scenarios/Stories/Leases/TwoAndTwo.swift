@@ -16,13 +16,16 @@ extension Scenario {
         let stage = Stage("cluster n1 n2 n3 n4", "show canvass")
         let promised = stage.hosts.map(\.record.promised)
         stage.run("# the cut: n1 n2 | n3 n4", "partition n1 n2 | n3 n4", "advance 2s")
-        stage.claim("no host leads, and every host says unsure", stage.areAllUnsure)
-        stage.claim(
+        stage.conclude("no host leads, and every host says unsure", stage.areAllUnsure)
+        stage.conclude(
             "no host took a ballot, because none could win",
             stage.hosts.map(\.record.promised) == promised
         )
         stage.run("# the cut heals", "heal")
-        stage.claim("one of them leads and the others follow it", soon: stage.commonLeader != nil)
+        stage.conclude(
+            "one of them leads and the others follow it",
+            soon: stage.commonLeader != nil
+        )
         return [stage.finishAct()]
     }
 }

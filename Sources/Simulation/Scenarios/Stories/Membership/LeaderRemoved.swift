@@ -20,22 +20,22 @@ extension Scenario {
             "ask n1 remove n1 --force"
         )
         stage.run(until: stage["n1"].slot == 2)
-        stage.claim(
+        stage.conclude(
             "the decree that removes n1 names n2 as the leader, in epoch 2",
             stage.decree(inSlot: 2)?.leader.name == "n2" && stage["n1"].epoch == 2
                 && stage["n1"].member(named: "n1") == nil
         )
-        stage.claim(
+        stage.conclude(
             "n1 no longer leads, is the only host with the decree, and stays",
             stage.standing("n1") == .unsure && stage["n1"].replica != nil && stage["n2"].slot == 1
         )
         stage.run("heal")
         stage.run(until: stage["n1"].replica == nil)
-        stage.claim(
+        stage.conclude(
             "when n1 exits, a majority of the new voters has the decree on disk",
             stage["n2"].slot == 2 && stage["n3"].slot == 2
         )
-        stage.claim("n2 leads, n3 follows", soon: stage.commonLeader == "n2")
+        stage.conclude("n2 leads, n3 follows", soon: stage.commonLeader == "n2")
         return [stage.finishAct()]
     }
 }

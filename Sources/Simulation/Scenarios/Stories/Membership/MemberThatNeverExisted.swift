@@ -17,7 +17,7 @@ extension Scenario {
         stage.run("crash n3", "advance 500ms")
         let missingHost = NodeID(storyName: "n4")
         let quorum = Quorum(of: stage.hosts.map(\.member.id) + [missingHost])
-        stage.claim(
+        stage.conclude(
             "if n4 were a voter, \(quorum.needed) of \(quorum.voters.count) would be needed, and 2 live: "
                 + "nothing could be decided",
             !quorum.isMet { $0.name == "n1" || $0.name == "n2" }
@@ -27,7 +27,7 @@ extension Scenario {
             "ask n1 add n4",
             "advance 50ms"
         )
-        stage.claim(
+        stage.conclude(
             "n4 may join, and is not a member yet",
             stage.results(on: "n1") == [.done(slot: 2)]
         )
@@ -36,17 +36,17 @@ extension Scenario {
             "ask n1 set n4 role=voter --force",
             "advance 50ms"
         )
-        stage.claim(
+        stage.conclude(
             "n1 refuses, and says why",
             stage.results(on: "n1").last
                 == .refused("there is no member n4; the members are n1, n2, n3")
         )
-        stage.claim(
+        stage.conclude(
             "the quorum is still two of three, and n1 still leads",
             stage["n1"].record.decided?.quorum.voters.count == 3 && stage.leader == "n1"
         )
         stage.run("# n3 returns: the cluster is complete again", "start n3")
-        stage.claim("n1 is followed by all", soon: stage.commonLeader == "n1")
+        stage.conclude("n1 is followed by all", soon: stage.commonLeader == "n1")
         return [stage.finishAct()]
     }
 }

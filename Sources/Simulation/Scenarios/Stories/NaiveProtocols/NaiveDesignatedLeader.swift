@@ -32,7 +32,7 @@ extension Scenario {
         stage.crash("n1")
         stage.annotate("n2", .trouble, "waits for n1")
         stage.annotate("n3", .trouble, "waits for n1")
-        stage.claim(
+        stage.conclude(
             "only n1 may decide, and it is dead: n2 and n3 wait forever",
             stage.isQuiet && stage.nodes.allSatisfy { $0.decided == nil }
         )
@@ -50,7 +50,7 @@ extension Scenario {
         for (name, value) in [("n1", "A"), ("n2", "B"), ("n3", "B")] {
             stage.annotate(name, .trouble, "decided \(value)")
         }
-        stage.claim(
+        stage.conclude(
             "n1 decided A, n2 and n3 decided B, and no host had crashed",
             stage.nodes.map(\.decided) == ["A", "B", "B"]
         )

@@ -56,12 +56,12 @@ extension Scenario {
         }
         stage.deliverAll()
         for name in FirstComeVoter.names { stage.annotate(name, .trouble, "no majority") }
-        stage.claim("no host has crashed, and every message has arrived", stage.isQuiet)
-        stage.claim(
+        stage.conclude("no host has crashed, and every message has arrived", stage.isQuiet)
+        stage.conclude(
             "every vote is cast and known to all: A, B and C have one each",
             stage.nodes.allSatisfy { $0.votes == ["n1": "A", "n2": "B", "n3": "C"] }
         )
-        stage.claim(
+        stage.conclude(
             "nothing is chosen, and nothing ever can be",
             !stage.nodes.contains(where: \.knowsMajority)
         )

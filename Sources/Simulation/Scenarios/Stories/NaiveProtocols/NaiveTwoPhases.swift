@@ -77,11 +77,11 @@ extension Scenario {
         stage.deliver(from: "n3", to: "n2", late: true)
         stage.deliver(from: "n2", to: "n3")
         stage.annotate("n3", .trouble, "B is chosen")
-        stage.claim(
+        stage.conclude(
             "both asked a majority first, and every reply said that there was no value",
             ["n1", "n3"].allSatisfy { stage[$0].reports.allSatisfy { $0 == nil } }
         )
-        stage.claim(
+        stage.conclude(
             "n1 counted a majority for A, n3 one for B: two values are chosen",
             stage["n1"].chosen == "A" && stage["n3"].chosen == "B"
         )

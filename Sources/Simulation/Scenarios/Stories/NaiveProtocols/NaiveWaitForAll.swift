@@ -44,12 +44,12 @@ extension Scenario {
         stage.deliver(from: "n1", to: "n3")
         stage.deliverAll()
         stage.annotate("n1", .trouble, "waits for n3")
-        stage.claim("no message is under way", stage.isQuiet)
-        stage.claim(
+        stage.conclude("no message is under way", stage.isQuiet)
+        stage.conclude(
             "no host has decided, and none ever will",
             !stage.nodes.contains(where: \.hasDecided)
         )
-        stage.claim("two of three live, and agree", stage["n1"].supporters == ["n1", "n2"])
+        stage.conclude("two of three live, and agree", stage["n1"].supporters == ["n1", "n2"])
         return [stage.finishAct()]
     }
 }

@@ -39,7 +39,7 @@ package struct HoldUpdate: Equatable {
 }
 
 /// Tracks one program that holds the leadership, and decides which replies it gets.
-struct Claim {
+struct HoldCall {
     enum Method { case hold, keepHold, holdAddress }
 
     /// The facts of one step that apply to all programs alike.
