@@ -22,7 +22,7 @@ from harness import swift_program
 from harness.clients import installing
 from harness.clients.situations import NODE_OVERRUN
 from harness.electctl import started
-from harness.hosts import LONG_LEASE, Cluster, free_ports
+from harness.hosts import LONG_LEASE, Cluster, Host, free_ports
 from harness.injection import injecting
 from harness.machine import memory_disk
 from harness.paths import PROGRAMS, TEST_PROGRAMS
@@ -98,7 +98,7 @@ def outlast_the_lease(host):
 
 @pytest.mark.case
 def only_an_ending_lease_ends_the_process(host, commands):
-    """slow work survives a late renewal, a stalled process and a restart of electd, but not a crash"""
+    """slow work survives a late renewal and a restart of electd, but not a crash"""
     with Probes(host, commands) as probes:
         probes.wait_for(f"waiting for electd at {host.socket}")
         time.sleep(0.5)  # several more attempts, which must not be logged
@@ -112,11 +112,8 @@ def only_an_ending_lease_ends_the_process(host, commands):
         probes.wait_for("stopping")
         host.send(signal.SIGCONT)
         probes.wait_for("asking the work of 'app' to stop, because the leadership is no longer certain")
-        probes.send(signal.SIGSTOP)
         eventually("a renewal", lambda: electd.Lease().epoch(guard=LEASE / 2))
         outlast_the_lease(host)
-        probes.send(signal.SIGCONT)
-        time.sleep(0.5)  # an exit would come now
 
         end = host.page().valid_until
         host.send(signal.SIGUSR1)
@@ -133,6 +130,37 @@ def only_an_ending_lease_ends_the_process(host, commands):
         expect_overruns(commands, probes.processes)
         assert electd.now() < host.page().valid_until + LEASE * 10**8, "the next leader could have started"
         assert probes.counts("exiting") == {1}
+
+
+def exits_after_a_stall(host: Host, commands: dict[str, list[str]]) -> set[str]:
+    """Stalls probes whose work is slow to stop, until their lease is over. Returns those that then exit."""
+    for name in commands:
+        (host.directory / name).unlink(missing_ok=True)
+    with Probes(host, commands) as probes:
+        probes.wait_for("working")
+        host.send(signal.SIGSTOP)
+        probes.wait_for("stopping")
+        host.send(signal.SIGCONT)
+        probes.send(signal.SIGSTOP)
+        eventually("a renewal", lambda: electd.Lease().epoch(guard=LEASE / 2))
+        outlast_the_lease(host)
+        probes.send(signal.SIGCONT)
+        time.sleep(0.5)  # an exit would come now
+        return {name for name, process in zip(commands, probes.processes, strict=True) if process.poll() is not None}
+
+
+@pytest.mark.case
+def a_stall_does_not_end_the_process(host: Host, commands: dict[str, list[str]]) -> None:
+    """if the lease was renewed in the meantime"""
+    host.start()
+    exits = exits_after_a_stall(host, commands)
+    # Go and Node cannot read the lease page, and rightly exit unless electd confirms the renewal within 50 ms.
+    # A busy machine sometimes takes longer, so they get more tries.
+    assert exits <= {"Go", "Node"}
+    for _ in range(4):
+        if exits:
+            exits = exits_after_a_stall(host, {name: commands[name] for name in sorted(exits)})
+    assert not exits
 
 
 @contextlib.contextmanager
