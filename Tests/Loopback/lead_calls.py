@@ -196,8 +196,10 @@ def a_sibling_gives_way_after_a_failure(caplog):
 
 
 @pytest.mark.case
-def a_planned_stop_waits_only_for_a_sibling(caplog: pytest.LogCaptureFixture) -> None:
+def a_planned_stop_waits_only_for_a_sibling(caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch) -> None:
     """the host stays ready while the work passes to a waiting worker, but the last worker leaves at once"""
+    # The sibling has two polls to spare, which must outlast a stall of a busy machine.
+    monkeypatch.setattr("electd._supervisor._STANDBY_POLL", 1)
     caplog.set_level(logging.INFO, "electd")
     starts: queue.Queue[int] = queue.Queue()
 
