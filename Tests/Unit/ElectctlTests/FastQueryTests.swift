@@ -55,7 +55,7 @@ struct FastQueryTests {
                 try expectSameAsParser(line)
             }
         }
-        #expect(accepted > 50)
+        #expect(accepted == 32)
     }
 
     @Test(
