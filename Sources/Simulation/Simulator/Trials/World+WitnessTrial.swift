@@ -32,7 +32,8 @@ extension World {
     }
 
     /// Once a server has joined, it gets a vote and the leadership, and the witness gets its role
-    /// back. Nothing is demanded if the settings keep the server out, or leave it without a vote.
+    /// back. Nothing is demanded if the settings keep the server out, or leave it without a vote, or
+    /// if it is not ready, because it would then hand over again.
     mutating func witnessHandsBack(by deadline: Moment) {
         guard let state = stateWithRecoveredWitness else {
             situations.insert(.witnessHandsBack)
@@ -45,7 +46,8 @@ extension World {
         let server = state.members.first { member in
             let wantsToLead: Bool = member.asked == .voter && member.priority > 0
             let canLead: Bool = member.mayLead || (givesVotes && wantsToLead)
-            return member.isUp && canLead && !member.isRecoveredWitness
+            let isReady: Bool = hosts.contains { $0.node == member.id && $0.isReady }
+            return member.isUp && canLead && isReady && !member.isRecoveredWitness
         }
         guard let server else { return }
         violate(.witnessHandsBack, "\(server.id) has joined, but the witness is still a voter")
