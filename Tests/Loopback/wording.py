@@ -108,6 +108,8 @@ def only_advice_is_adapted() -> None:
         for columns in (30, 65, 80):
             said = " ".join(page(f"status --socket {instance / host.socket.name}", columns).split())
             assert "run 'electctl --instance web token' here, and 'electctl --instance web join'" in said
+        said = page(f"statsu --socket {instance / host.socket.name} || true")
+        assert "did you mean 'electctl --instance web status'?" in said
 
 
 @pytest.mark.case
@@ -122,7 +124,7 @@ def a_reason_stays_as_it_is() -> None:
 
 @pytest.mark.case
 def advice_can_be_pasted() -> None:
-    """in an interactive shell, the commands that doctor recommends set exactly the labels of electd.conf"""
+    """from a narrow terminal into an interactive shell, doctor's commands set exactly the labels of electd.conf"""
     labels = {
         "url": "postgres://db1/app?sslmode=require&connect_timeout=5",
         "note": """it's "$HOME", `pwd`, a\\b, *, !! and  Zürich""",
@@ -130,8 +132,8 @@ def advice_can_be_pasted() -> None:
     with alone(election=LONG_LEASE) as host:
         lines = "".join(f"Label={key}={value}\n" for key, value in labels.items())
         host.configuration.write_text(f"{host.configuration.read_text()}[Node]\n{lines}")
-        said = host.electctl("doctor", "--config", str(host.configuration))[1]
-        commands = re.findall(r"run '(electctl set .*)'; otherwise", said)
+        said = page(f"doctor --config {host.configuration} || true", 60)
+        commands = re.findall(r"'(electctl set .*)';", said)
         assert len(commands) == len(labels), said
         subprocess.run(
             ["bash", "--norc", "-i"],

@@ -78,21 +78,23 @@ struct Electctl: ParsableCommand {
 extension Electctl {
     static func objection(toCommand words: [String]) -> String? {
         let asksForHelp = words.first == "help"
-        var path = "electctl"
+        var path: [String] = []
         var command: any ParsableCommand.Type = Electctl.self
         for word in words.dropFirst(asksForHelp ? 1 : 0) {
             let known = command.configuration.subcommands
             if known.isEmpty || word.hasPrefix("-") { return nil }
             if let next = known.first(where: { $0.configuration.commandName == word }) {
                 command = next
-                path += " \(word)"
+                path.append(word)
                 continue
             }
             let names = known.compactMap { $0.configuration.commandName } + ["--version"]
             let synonym = command is Electctl.Type ? synonyms[word] : nil
             let meant = synonym ?? nearest(to: word, among: names)
-            let near = meant.map { "; did you mean '\(path) \($0)'?" }
-            return "there is no command '\(path) \(word)'\(near ?? "; see '\(path) --help'")"
+            let typed: String = (["electctl"] + path + [word]).joined(separator: " ")
+            let better: String = "\(command: "electctl \(words: path) \(meant ?? "--help")")"
+            let advice: String = meant == nil ? "see \(better)" : "did you mean \(better)?"
+            return "there is no command '\(typed)'; \(advice)"
         }
         return nil
     }

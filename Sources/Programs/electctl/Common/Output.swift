@@ -110,7 +110,7 @@ private func writeLine(_ bytes: [UInt8], to descriptor: FileDescriptor) {
     }
 }
 
-/// Breaks a line at spaces. A word that is longer than `width` stays whole.
+/// Breaks a line at spaces. A word or a quoted command that is longer than `width` stays whole.
 ///
 ///      Repair   start db3 or repair its network; if it is lost, run
 ///               'electctl join' on a new host
@@ -120,7 +120,7 @@ func folded(_ line: String, width: Int) -> [String] {
     guard indent + 20 <= width else { return [line] }
     var lines: [String] = []
     var current = ""
-    for word in words(of: line) {
+    for word in joiningQuotations(words(of: line)) {
         let spaces = String(repeating: " ", count: word.blanks)
         // Never break before the first word of a line, since that would not make it fit.
         let isBegun = visibleWidth(current) > indent
@@ -134,8 +134,30 @@ func folded(_ line: String, width: Int) -> [String] {
     return lines + [current]
 }
 
-private func words(of line: String) -> [(blanks: Int, text: String)] {
-    var words: [(blanks: Int, text: String)] = []
+/// A word, and the number of spaces before it.
+private typealias Word = (blanks: Int, text: String)
+
+/// Makes one word of each text in single quotes. If a command were pasted with a line break in it, the
+/// shell would run its first part alone.
+private func joiningQuotations(_ words: [Word]) -> [Word] {
+    func closes(_ word: Word) -> Bool { visible(word.text).last { !".,;:)".contains($0) } == "'" }
+
+    var joined: [Word] = []
+    var rest: ArraySlice<Word> = words[...]
+    while let first = rest.first {
+        let opens: Bool = visible(first.text).trimmingPrefix("(").hasPrefix("'")
+        let end: Int = (opens ? rest.firstIndex(where: closes) : nil) ?? rest.startIndex
+        let others = rest[...end].dropFirst().map {
+            String(repeating: " ", count: $0.blanks) + $0.text
+        }
+        joined.append((first.blanks, first.text + others.joined()))
+        rest = rest[(end + 1)...]
+    }
+    return joined
+}
+
+private func words(of line: String) -> [Word] {
+    var words: [Word] = []
     var blanks = 0
     for piece in line.split(separator: " ", omittingEmptySubsequences: false) {
         if piece.isEmpty {
