@@ -155,6 +155,18 @@ def restore_from_a_backup(host: Host) -> None:
 
 
 @pytest.mark.case
+@pytest.mark.parametrize("compression", ["zstd", "none"])
+def record_in_compressed_directory(compression: str) -> None:
+    """the record has no copy-on-write even if it inherits a setting for compression from its directory"""
+    with three_disks("btrfs") as cluster:
+        host = cluster.hosts[0]
+        host.state.mkdir(mode=0o700)
+        command("btrfs", "property", "set", str(host.state), "compression", compression)
+        cluster.prepare()
+        assert not copies_on_write(host)
+
+
+@pytest.mark.case
 def record_on_btrfs_is_converted() -> None:
     """a start turns off copy-on-write for an older record, and a crash or a failure at any step loses nothing"""
     with contextlib.ExitStack() as stack:

@@ -132,8 +132,11 @@ int clinux_copies_on_write(int fd) {
 int clinux_disable_copy_on_write(int fd) {
     int flags;
     if (ioctl(fd, FS_IOC_GETFLAGS, &flags) < 0) return -errno;
-    // The file may have inherited these from its directory, and Btrfs refuses the combination.
-    flags = (flags & ~(FS_COMPR_FL | FS_NOCOMP_FL)) | FS_NOCOW_FL;
+    // The file may have inherited these from its directory. Btrfs refuses the combination, even if
+    // the same call clears them.
+    flags &= ~(FS_COMPR_FL | FS_NOCOMP_FL);
+    if (ioctl(fd, FS_IOC_SETFLAGS, &flags) < 0) return -errno;
+    flags |= FS_NOCOW_FL;
     return ioctl(fd, FS_IOC_SETFLAGS, &flags) < 0 ? -errno : 0;
 }
 
