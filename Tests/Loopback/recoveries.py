@@ -50,6 +50,10 @@ def follow(host: Host, member: Host) -> None:
     start(host)
 
 
+def doctor(host: Host) -> str:
+    return host.electctl("doctor", "--config", str(host.configuration))[1]
+
+
 def roles(host: Host) -> list[str]:
     return [member["role"] for member in host.status()["members"]]
 
@@ -69,6 +73,8 @@ def split_brain_ends_when_the_old_hosts_give_way() -> None:
         assert "was away" not in said, said
         assert "split brain" not in said and advised(said) == ["token", "join"], said
         assert "cluster-split" not in findings(survivor)
+        assert "if n2 has not joined since the recovery" in doctor(survivor)
+        assert "given way to the recovery on n1" in doctor(old[0])
 
 
 @pytest.mark.case
@@ -121,5 +127,11 @@ def witness_is_recovered() -> None:
         follow(first, witness)
         eventually("the roles are back", lambda: roles(witness) == ["voter", "observer", "witness"])
         eventually("the server leads", lambda: first.status()["role"] == "leader")
-        follow(second, witness)
+        token = run(witness, "token").stdout
+        run(second, "join --yes", token)
+        start(second)
+        waited = run(second, "join", token).stderr
+        assert "electctl replace" not in waited, waited
         eventually("both servers vote", lambda: roles(first) == ["voter", "voter", "witness"])
+        for server in (first, second):
+            assert "electctl replace" not in server.journal and "may be missing" not in server.journal, server.journal

@@ -35,6 +35,8 @@ struct ProblemLog {
         case .jobUnknown where !problem.isFault: nil
         case .noQuorum where now - Instant(status.sinceBoottime) < quorumDelay: nil
         case .noLeader where now - Instant(status.sinceBoottime) < quorumDelay: nil
+        // The leader either admits this host at once, or sends a refusal, which is logged.
+        case .notAdmitted where status.keptByRecovery.contains(status.selfName): nil
         case .noLeader where status.noLeaderCause == .paused:
             // The key leaves out the message, which contains the remaining time of the pause.
             Key(kind: problem.kind, subject: [status.cause])

@@ -206,6 +206,7 @@ extension DoctorReport {
             members: snapshot.status.members,
             withOtherKey: snapshot.status.withOtherKey,
             stopped: snapshot.status.stopped,
+            keptByRecovery: snapshot.status.keptByRecovery,
             unwritable: snapshot.status.unwritable,
             own: snapshot.setup?.own.filter { !outdated.contains($0.address) } ?? [],
             port: snapshot.setup?.listen.lazy.compactMap { try? Endpoint($0).port }.first

@@ -225,6 +225,7 @@ struct PathSnapshot {
     var members: [Member] = []
     var withOtherKey: [String] = []
     var stopped: [String] = []
+    var keptByRecovery: [String] = []
     /// The members whose disks the diagnosis already reports.
     var unwritable: [String] = []
     var own: [OwnAddress] = []
@@ -383,13 +384,15 @@ struct PathSnapshot {
             let message: String = "\(name) does not answer, because electd was stopped there"
             return .fault("way-silent", message, remedy: Problem.startRemedy(name))
         }
-        return .fault(
-            "way-silent",
-            "\(name) does not answer this host",
-            remedy:
-                "run \(command: "electctl doctor") on \(name); if electd runs there, check that the firewalls "
-                + "in between allow UDP, and search \(command: "journalctl -u electd") for another cluster key"
-        )
+        var remedy: String =
+            "run \(command: "electctl doctor") on \(name); if electd runs there, check that the firewalls "
+            + "in between allow UDP, and search \(command: "journalctl -u electd") for another cluster key"
+        if keptByRecovery.contains(name) {
+            remedy =
+                "if \(name) has not joined since the recovery, run \(command: "electctl token") here and "
+                + "\(command: "electctl join") there; otherwise \(remedy)"
+        }
+        return .fault("way-silent", "\(name) does not answer this host", remedy: remedy)
     }
 
     /// Names the rules of this host's firewall that keep it from joining. Members do not answer the

@@ -150,7 +150,8 @@ extension StateSnapshot {
             return nil
         }
         mode = try? directory.mode()
-        tombstone = (try? Tombstone(in: directory))?.message(at: path)
+        let stored: Tombstone? = try? Tombstone(in: directory)
+        tombstone = stored?.message(at: path)
         copy = MachineBinding.objection(to: directory)
         holder = directory.lockHolder()
         if let holder {
@@ -158,7 +159,9 @@ extension StateSnapshot {
             return nil
         }
         // A host that has never been started has no record yet, and a removed one needs none.
-        if tombstone != nil {
+        if let survivor = stored?.survivor {
+            record = "stopped, because it has given way to the recovery on \(survivor)"
+        } else if stored != nil {
             record = "stopped, and removed from its cluster"
         } else if (try? directory.contains(StateFile.identity.name)) ?? false {
             do throws(RecoveringError) {

@@ -55,7 +55,8 @@ extension HostSetup {
                 for remark in status.remarks(state) { standardError(remark) }
                 return .done(status.setupSummary)
             }
-            let reason = state?.nameConflictAdvice ?? Self.reason(status, members)
+            let isKept: Bool = status?.keptByRecovery.contains(name) ?? false
+            let reason = state?.nameConflictAdvice(isKept: isKept) ?? Self.reason(status, members)
             let check: String =
                 "\(command: "electctl doctor \(words: option)") checks this host and its firewall"
             return .waiting(reason, advice: "electd keeps trying, and \(check)")
@@ -84,8 +85,13 @@ extension HostSetup {
 
 extension HostState {
     /// The advice if a member with another identity has the name of this host.
-    fileprivate var nameConflictAdvice: String? {
-        guard member == nil, let other = cluster?.member(named: name) else { return nil }
+    ///
+    /// - Parameter isKept: whether a recovery has kept that member's place for this host.
+    fileprivate func nameConflictAdvice(isKept: Bool) -> String? {
+        guard member == nil, let cluster, let other = cluster.member(named: name) else {
+            return nil
+        }
+        if isKept, cluster.settings.autoReplace, cluster.settings.admission == .open { return nil }
         if other.isUp {
             return "another \(name) still counts as up: wait if this host replaces it, otherwise "
                 + "join with another --name"

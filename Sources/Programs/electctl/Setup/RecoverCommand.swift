@@ -76,8 +76,8 @@ struct RecoverCommand: ParsableCommand {
         var limits: String = record.limitsOfRecovery
         if let earlier = earlierSurvivor(at: path) {
             limits +=
-                " Keep \(earlier) off until you have wiped it: it was recovered before, and never "
-                + "gives way."
+                " Keep \(earlier) off until you have wiped it, unless it has left its cluster: it was "
+                + "recovered before, and never gives way."
         }
         if !yes { try ask("\(record.riskOfRecovering(keeping: names)) \(limits)", "recover") }
         let root: Decree
