@@ -129,6 +129,8 @@ def witness_is_recovered() -> None:
             electctl(machine, "join --yes", token_of(h3))
             runs_on(watch, h1)
         assert [member["role"] for member in status(h1)["members"]] == ["voter", "voter", "witness"], "other roles"
+        outages = [line for line in h3.journal("-u", "electd").splitlines() if "the job did not run" in line]
+        assert all("at least" in line for line in outages), f"the witness has not seen their beginning: {outages}"
         fails_over(h1, watch)
     assert not watch.overlaps, f"the job ran twice: {watch.overlaps}"
 

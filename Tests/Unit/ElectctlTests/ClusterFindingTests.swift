@@ -70,6 +70,16 @@ struct ClusterFindingTests {
         #expect(problems[0].remedy.hasPrefix("wait until db3 has a vote"))
     }
 
+    @Test("nobody is told to install the job on a recovered witness")
+    mutating func recoveredWitnessNeedsNoJob() {
+        status.members[0].waitsFor = .witness
+        status.withoutJob = ["db1"]
+        status.missingUnits = [MissingUnit(unit: "app.service", hosts: ["db1"])]
+        #expect(problems.isEmpty)
+        status.members[0].waitsFor = nil
+        #expect(problems.map(\.kind) == [.jobNotInstalled, .unitMissing])
+    }
+
     @Test("an abandoned lock and another problem share the headline")
     mutating func lockSharesHeadline() throws {
         let key = "electd.lock.deploy.5f0c19a2b7e4"
