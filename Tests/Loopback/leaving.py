@@ -53,15 +53,17 @@ def leave_undoes_create():
 
 
 @pytest.mark.case
-@pytest.mark.parametrize(("encoding", "newline"), [("utf-8", "\r\n"), ("utf-8-sig", "\n"), ("utf-16", "\r\n")])
-def leave_reads_a_file_from_windows(encoding: str, newline: str) -> None:
+@pytest.mark.parametrize(
+    ("encoding", "newline", "start"), [("utf-8", "\r\n", ""), ("utf-8-sig", "\n", "\ufeff"), ("utf-16", "\r\n", "")]
+)
+def leave_reads_a_file_from_windows(encoding: str, newline: str, start: str) -> None:
     """however the generated file was saved, leave removes its own lines, and keeps the operator's and the old file"""
     with new_hosts() as (host, _, _):
         set_up(host, "create prdo")
         host.kill()
         text = host.configuration.read_text().replace("Name=", "Name = \\\n  ").replace("=30s", '="30s"')
         text += "[Switch]\nFence=db.service\n"
-        saved = text.replace("\n", newline).encode(encoding)
+        saved = (start + text).replace("\n", newline).encode(encoding)
         host.configuration.write_bytes(saved)
         run(host, "leave --force --yes")
         assert host.configuration.with_name(f"{host.configuration.name}.left.1").read_bytes() == saved

@@ -49,7 +49,7 @@ struct SetupFiles {
             (try? FileSystem.status(of: path))?.type == .regular,
             let file = try? TextFile(path: path)
         else { return false }
-        return file.text.drop(while: \.isWhitespace).hasPrefix(Self.header)
+        return file.text.drop { $0.isWhitespace || $0 == "\u{FEFF}" }.hasPrefix(Self.header)
     }
 
     var tombstone: Tombstone? {
