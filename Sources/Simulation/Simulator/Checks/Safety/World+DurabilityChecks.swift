@@ -99,12 +99,14 @@ extension World {
     ///
     /// The host may still greet, exchange inventories, and reply that a command was not carried
     /// out. It may also release its ballots (R18, release), because its next process is a new node
-    /// (R2, identity) that cannot use them.
+    /// (R2, identity) that cannot use them. Until it learns of the failure, it may also ask to join,
+    /// which is the same as losing the disk just after that request.
     func checkSentWithoutRecord(_ message: Message, by host: Int) {
         let knowsOfFailure = hosts[host].process?.knowsOfFailedSync == true
         let isAllowed: Bool =
             switch message.body {
             case .hello, .inventory, .inventoryAck: hosts[host].hasFailedSync
+            case .join: hosts[host].hasFailedSync && !knowsOfFailure
             case .release: knowsOfFailure
             case .answer(let answer):
                 if case .done = answer.outcome { false } else { knowsOfFailure }
