@@ -67,7 +67,8 @@ def leave_reads_a_file_from_windows(encoding: str, newline: str, start: str) -> 
         host.configuration.write_bytes(saved)
         run(host, "leave --force --yes")
         assert host.configuration.with_name(f"{host.configuration.name}.left.1").read_bytes() == saved
-        kept = [line for line in host.configuration.read_text().splitlines() if line and line[0] not in "#["]
+        lines = host.configuration.read_text("utf-8-sig").splitlines()
+        kept = [line for line in lines if line and line[0] not in "#["]
         assert kept == ["Fence=db.service"]
         (drop_in := host.configuration.with_name(f"{host.configuration.name}.d") / "setup.conf").parent.mkdir()
         drop_in.write_bytes(f"[Node]{newline}Label=site=Zürich{newline}".encode(encoding))

@@ -57,6 +57,7 @@ struct ClusterFindingTests {
 
     @Test("a recovered witness advises joining one server, and then waiting for its vote")
     mutating func recoveredWitness() {
+        status.answer.leader = status.members[0].name
         status.quorum.voters = 1
         status.members[0].waitsFor = .witness
         for index in [1, 2] {
