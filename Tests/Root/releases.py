@@ -2,29 +2,35 @@
 """Hosts of this release and of the previous one in one cluster."""
 
 import pathlib
+import shutil
 import signal
+import subprocess
 
 import pytest
 
-from harness.electctl import does
-from harness.hosts import Cluster, free_ports
+from harness.electctl import does, hand_over
+from harness.hosts import Cluster, Host, free_ports
 from harness.lease_page import boottime
 from harness.paths import PROGRAMS
 from harness.releases import previous_programs
-from harness.setting_up import blank, assert_left, run, set_up
+from harness.setting_up import blank, assert_left, run, set_up, start
 from harness.socket_calls import call, names, status
 from harness.waiting import eventually
+
+
+def restart_with(programs: pathlib.Path | str, host: Host) -> None:
+    host.programs = pathlib.Path(programs)
+    host.send(signal.SIGUSR1)
+    host.ended()
+    began = boottime()
+    host.start()
+    eventually(f"{host.name} is back", lambda: host.page().written_at > began)
 
 
 def restarted_with(programs, cluster):
     """Restarts one host after another with these programs. Each is back before the next one follows."""
     for host in cluster.hosts:
-        host.programs = pathlib.Path(programs)
-        host.send(signal.SIGUSR1)
-        host.ended()
-        began = boottime()
-        host.start()
-        eventually(f"{host.name} is back", lambda: host.page().written_at > began)
+        restart_with(programs, host)
         cluster.agreed()
 
 
@@ -106,6 +112,110 @@ def long_decrees_among_old_hosts():
                     miss_decrees(cluster, leader, programs, missed)
                 assert cluster.agreed() is leader and leader.page().epoch == epoch, leader.journal
             assert not any("cannot read a message" in host.journal for host in hosts), hosts[0].journal
+
+
+@pytest.mark.case
+def upgraded_leader_inherits_the_lease() -> None:
+    """without its voters, a leader continues under the lease that the previous release has left on the page"""
+    with previous_programs() as old, Cluster(old, election="Lease=2s\nRestartGrace=60s") as cluster:
+        leader = cluster.start()
+        leader.send(signal.SIGUSR1)
+        leader.ended()
+        for host in cluster.others(leader):
+            host.kill()
+        leader.programs = pathlib.Path(PROGRAMS)
+        leader.start()
+        does(leader, "wait-leader", "--self", "--timeout", "20s")
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("old_host", ["resuming", "voting"])
+def pause_ends_among_old_hosts(old_host: str) -> None:
+    """after the leader has died in a pause, `resume` on a host of either release gets the vote of the other"""
+    with previous_programs() as old, Cluster(PROGRAMS, election="Lease=2s") as cluster:
+        leader, resuming, voting = cluster.hosts
+        (resuming if old_host == "resuming" else voting).programs = old
+        if cluster.start() is not leader:
+            hand_over(cluster.agreed(), leader)
+        does(resuming, "pause", "--for", "1d")
+        leader.kill()
+        does(resuming, "resume")
+        assert cluster.agreed([resuming, voting]) is resuming, resuming.journal
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("older", ["caller", "daemons"])
+def lock_with_the_previous_release(older: str) -> None:
+    """if electctl or electd is of the previous release, a lock keeps others out exactly while its command runs"""
+    with previous_programs() as old, Cluster(old if older == "daemons" else PROGRAMS, election="Lease=2s") as cluster:
+        leader = cluster.start()
+        holder = cluster.others(leader)[0]
+        electctl = pathlib.Path(old if older == "caller" else PROGRAMS, "electctl")
+        command = [electctl, "lock", "--socket", holder.socket, "deploy", "--", "sh", "-c", "echo held; cat"]
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
+            assert process.stdout.readline() == b"held\n"
+            does(leader, "lock", "deploy", "--no-wait", status=3)
+        assert process.returncode == 0
+        does(leader, "lock", "deploy", "--timeout", "10s")
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("older", ["survivor", "returning"])
+def recovery_among_old_hosts(older: str) -> None:
+    """a returning host gives way to a survivor of the other release, and joins it after an upgrade"""
+    with previous_programs() as old, Cluster(PROGRAMS) as cluster:
+        survivor, returning, third = cluster.hosts
+        releases = [old, PROGRAMS, PROGRAMS] if older == "survivor" else [PROGRAMS, old, old]
+        create_with(releases, cluster.hosts)
+        for host in cluster.hosts:
+            host.kill()
+        run(survivor, "recover --keep n1,n2,n3 --yes")
+        start(survivor)
+        for host in (returning, third):
+            host.start()
+            assert host.ended() == 77, host.journal
+        # The tombstone of one release must stop the daemon of the other too.
+        returning.programs = survivor.programs
+        returning.start()
+        assert returning.ended() == 77, returning.journal
+        for host in (returning, third):
+            run(host, "join --yes", run(survivor, "token").stdout)
+            start(host)
+        eventually("three voters", lambda: status(survivor)["quorum"]["voters"] == 3)
+        assert cluster.agreed() is survivor, survivor.journal
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("direction", ["upgrade", "downgrade"])
+def key_rotation_outlasts_a_change_of_release(direction: str) -> None:
+    """a rotation that one release has begun ends among hosts of both, and the old key then stays retired"""
+    with previous_programs() as old, Cluster(PROGRAMS) as cluster:
+        before, after = (old, PROGRAMS) if direction == "upgrade" else (PROGRAMS, old)
+        first, *others = cluster.hosts
+        create_with([before] * 3, cluster.hosts)
+        key_file = first.directory / "cluster.key"
+        retired = key_file.read_text()
+        does(first, "key", "rotate", str(key_file))
+        restart_with(after, first)
+        cluster.agreed()
+        assert status(first)["without_new_key"] == [host.name for host in others]
+        for host in others:
+            does(host, "key", "rotate", shutil.copy(key_file, host.directory))
+        eventually("the rotation ends", lambda: not any("without_new_key" in status(host) for host in cluster.hosts))
+        restart_with(before, first)
+        cluster.agreed()
+        key_file.write_text(retired)
+        assert "this is the old cluster key" in does(first, "key", "rotate", status=5)
+
+
+def create_with(releases: list[pathlib.Path | str], hosts: list[Host]) -> None:
+    """Sets up a cluster in which each host has the programs of its directory."""
+    for host, programs in zip(hosts, releases, strict=True):
+        blank(host, programs)
+    token = set_up(hosts[0], "create test").stdout
+    for host in hosts[1:]:
+        set_up(host, "join", token)
+    eventually("all hosts vote", lambda: all(status(host)["quorum"]["voters"] == len(hosts) for host in hosts))
 
 
 def miss_decrees(cluster, leader, programs, count):

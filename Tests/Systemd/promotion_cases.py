@@ -7,6 +7,7 @@ import pytest
 
 from harness.systemd.fleet import everywhere, fleet, page, status
 from harness.systemd.lab import Machine
+from harness.systemd.releases import install_previous_release
 from harness.systemd.units import CONFIGURATION, INSTALL, ONESHOT, cut_off, findings, installed, prints, transferred
 from harness.waiting import eventually
 
@@ -76,3 +77,23 @@ def unfenced_primary_stays() -> None:
         prints(leader, "cat /run/electd-switch/fence", "db.service")
         leader.run("electctl", "transfer")
         is_only_primary(fleet.agreed(above=epoch))
+
+
+@pytest.mark.case
+@pytest.mark.machines("bare")
+def upgrade_keeps_a_promotion_fenced() -> None:
+    """an upgrade restarts no promotion, and the new release fences one that the previous release has begun"""
+    install_previous_release()
+    with installed(database()) as leader:
+        is_only_primary(leader)
+        before = [leader.show(unit, "InvocationID") for unit in ("db", "db-primary")]
+        for machine in [*fleet.others(leader), leader]:
+            fleet.install(machine)
+            machine.run("electctl", "wait-ready", "--timeout", "30s", check=True)
+        assert [leader.show(unit, "InvocationID") for unit in ("db", "db-primary")] == before, "a unit was restarted"
+        leader.run("touch", "/run/db/busy", check=True)
+        heir = transferred(leader)
+        is_only_primary(heir)
+        process = heir.show("db", "MainPID")
+        is_only_primary(transferred(heir))
+        assert heir.show("db", "MainPID") == process, "the service was killed after a good demotion"
