@@ -77,6 +77,25 @@ def leave_reads_a_file_from_windows(encoding: str, newline: str, start: str) -> 
 
 
 @pytest.mark.case
+def comments_keep_their_bytes() -> None:
+    """leave and create change no byte of an operator's comments, even if they are not UTF-8"""
+    comments = "# Müller, salle n° 2\n".encode("latin-1") + "; Łódź\n".encode()
+    with new_hosts() as (host, _, _):
+        set_up(host, "create prdo")
+        host.kill()
+        host.configuration.write_bytes(host.configuration.read_bytes() + comments)
+        run(host, "leave --force --yes")
+        kept = host.configuration.read_bytes()
+        assert kept.endswith(comments) and b"prdo" not in kept
+        drop_in = host.configuration.with_name(f"{host.configuration.name}.d") / "setup.conf"
+        drop_in.parent.mkdir()
+        drop_in.write_bytes(comments)
+        run(host, "create prod")
+        created = drop_in.read_bytes()
+        assert created.startswith(comments) and b"Name=prod" in created
+
+
+@pytest.mark.case
 @pytest.mark.slow
 def a_failed_join_blocks_nothing():
     """a host that never was a member takes the token after a rotation, another name, and another role"""

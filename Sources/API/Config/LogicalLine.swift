@@ -52,7 +52,7 @@ package struct LogicalLine: Equatable {
 
     /// The lines to which `numbers` refers. Unicode's other line breaks, such as a form feed, are
     /// ordinary characters for systemd.
-    package static func physicalLines(of text: String) -> [Substring] {
+    static func physicalLines(of text: String) -> [Substring] {
         text.split(omittingEmptySubsequences: false) { $0 == "\n" || $0 == "\r\n" || $0 == "\r" }
     }
 

@@ -27,4 +27,18 @@ package struct TextFile {
         text = decoded ?? String(decoding: bytes, as: UTF8.self)
         isValid = decoded != nil
     }
+
+    /// The physical lines, for a command that edits the file. They are in UTF-8, but keep any invalid
+    /// bytes, so that a comment in Latin-1 is written back as it was.
+    package var lines: [[UInt8]] {
+        // With one scalar for each byte, splitting the text loses nothing.
+        let scalars: [Unicode.Scalar] = (isValid ? Array(text.utf8) : bytes).map {
+            Unicode.Scalar($0)
+        }
+        var lines: [Substring] = LogicalLine.physicalLines(
+            of: String(String.UnicodeScalarView(scalars))
+        )
+        while lines.last?.isEmpty == true { lines.removeLast() }
+        return lines.map { line in line.unicodeScalars.map { UInt8($0.value) } }
+    }
 }

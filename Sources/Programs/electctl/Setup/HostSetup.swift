@@ -239,16 +239,16 @@ struct HostSetup: ~Copyable {
             return
         }
         let path = hasFile ? files.dropIn : files.mainFile
-        let old: String =
-            try FileSystem.exists(path) ? TextFile(path: path).text : SetupFiles.header
-        var lines: [String] = LogicalLine.physicalLines(of: old).map { String($0) }
-        if lines.last == "" { lines.removeLast() }
+        let old: [[UInt8]] =
+            try FileSystem.exists(path)
+            ? TextFile(path: path).lines : [Array(SetupFiles.header.utf8)]
+        var lines: [String] = []
         for section in ConfigurationKey.sections {
             let own = additions.filter { $0.key.section == section }
             if own.isEmpty { continue }
             lines += ["", "[\(section)]"] + own.map { "\($0.key.name)=\($0.value)" }
         }
-        try SetupFiles.write(lines, to: path, mode: 0o644)
+        try SetupFiles.write(lines, after: old, to: path, mode: 0o644)
     }
 }
 

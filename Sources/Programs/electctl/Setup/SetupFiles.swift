@@ -143,19 +143,21 @@ struct SetupFiles {
             let plain: String = "\(key)=\(value.drop(while: "\"'".contains))"
             return Self.ownLines.contains(where: plain.hasPrefix)
         }
-        var rest: [String] = zip(1..., LogicalLine.physicalLines(of: file.text))
+        var rest: [[UInt8]] = zip(1..., file.lines)
             .filter { number, _ in !own.contains { $0.numbers.contains(number) } }
-            .map { String($1) }
-        while rest.last == "" { rest.removeLast() }
+            .map { $1 }
+        while rest.last?.isEmpty == true { rest.removeLast() }
         // Comments are the operator's too, apart from the header.
-        let starts: [Character] = rest.compactMap { $0.first { !$0.isWhitespace } }
+        let starts: [Character] = rest.compactMap { line in
+            String(decoding: line, as: UTF8.self).first { !$0.isWhitespace }
+        }
         guard starts.dropFirst().contains(where: { $0 != "[" }) else {
             try rename(path, ending)
             return true
         }
         if own.isEmpty { return false }
         try Self.write(bytes: file.bytes, to: "\(path).\(ending)", mode: 0o644)
-        try Self.write(rest, to: path, mode: 0o644)
+        try Self.write([], after: rest, to: path, mode: 0o644)
         standardError("took out: " + own.map(\.text).joined(separator: ", "))
         return true
     }
@@ -167,8 +169,15 @@ struct SetupFiles {
         try directory.sync()
     }
 
-    static func write(_ lines: [String], to path: String, mode: UInt32) throws(SystemError) {
-        try write(bytes: lines.flatMap { Array("\($0)\n".utf8) }, to: path, mode: mode)
+    /// - Parameter kept: the lines that remain of the file, from `TextFile.lines`.
+    static func write(
+        _ lines: [String],
+        after kept: [[UInt8]] = [],
+        to path: String,
+        mode: UInt32
+    ) throws(SystemError) {
+        let all: [[UInt8]] = kept + lines.map { Array($0.utf8) }
+        try write(bytes: all.flatMap { $0 + [UInt8(ascii: "\n")] }, to: path, mode: mode)
     }
 
     private static func write(bytes: [UInt8], to path: String, mode: UInt32) throws(SystemError) {
