@@ -6,6 +6,7 @@ import os
 import pathlib
 import pty
 import signal
+import time
 
 import electd
 import pytest
@@ -204,7 +205,7 @@ def crashes_reach_the_third_host() -> None:
 @pytest.mark.case
 @pytest.mark.slow
 def a_failback_waits_for_the_program() -> None:
-    """the preferred host gets the job only when its unlisted program runs"""
+    """the preferred host gets the job only when its unlisted program runs, even if the leader's is restarted"""
     with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
         leader = cluster.start()
         preferred = cluster.others(leader)[0]
@@ -213,5 +214,12 @@ def a_failback_waits_for_the_program() -> None:
             does(leader, "set", preferred.name, "priority=200")
             does(leader, "set", "preempt-after=100ms")
             eventually("the reason", lambda: "lacks a unit or a program" in leader.electctl("status")[1])
+            run.terminate()
+            run.wait(PATIENCE)
+        # Ten heartbeats, in which the failback could use the gap.
+        time.sleep(1)
+        assert cluster.agreed() is leader
+        with forever(leader, JOB) as run:
+            assert next_line(run) == "start"
             with forever(preferred, JOB) as waiting:
                 assert next_line(waiting) == "start"

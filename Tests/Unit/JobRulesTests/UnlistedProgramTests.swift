@@ -39,6 +39,28 @@ import Testing
         #expect(!host.jobs.local.hasJob)
     }
 
+    @Test(
+        "a failback still waits for a stopped program for a minute, and for a crashed one without a limit",
+        arguments: [false, true]
+    )
+    func restartingProgram(hasCrashed: Bool) {
+        host.pass(3_600_000)
+        if !hasCrashed { host.change { $0.jobs.readiness.announceStop(on: 1) } }
+        host.change { $0.jobs.close(1) }
+        host.pass(59_999)
+        #expect(host.jobs.local.programs == ["app"])
+        host.pass(1)
+        #expect(host.jobs.local.programs == (hasCrashed ? ["app"] : []))
+    }
+
+    @Test("a follower offers only the programs that are running", arguments: [false, true])
+    func followerOffersNoEndedProgram(endsAsLeader: Bool) {
+        if !endsAsLeader { host.change { $0.facts.leadership = .elsewhere } }
+        host.change { $0.jobs.close(1) }
+        host.change { $0.facts.leadership = .elsewhere }
+        #expect(host.jobs.local.programs == [])
+    }
+
     @Test("a crash is reported after 3 s, and asks for a move after 10 s")
     func crash() {
         host.change { $0.jobs.close(1) }

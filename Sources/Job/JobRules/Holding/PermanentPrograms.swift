@@ -32,6 +32,8 @@ package struct PermanentPrograms {
 
     /// How long a crashed program has to come back on the same leader.
     package static let restartLimit = TimeSpan.seconds(10)
+    /// How long a program that was stopped on the leader is expected back, as in a deployment.
+    private static let deploymentLimit = TimeSpan.seconds(60)
 
     private var connections: Set<UInt64> = []
     private var commands: [UInt64: String] = [:]
@@ -39,7 +41,15 @@ package struct PermanentPrograms {
     private var exited: [Process] = []
     private var crashes: [Crash] = []
     /// When a crash becomes old enough to be reported, or to cause a move.
-    private(set) var deadline = Instant.never
+    private var crashDeadline = Instant.never
+    /// The programs that are ready here, followed by those that this leader expects back.
+    private var present: [(name: String, until: Instant)] = []
+
+    var deadline: Instant { present.reduce(crashDeadline) { min($0, $1.until) } }
+
+    /// The programs that belong to this host's work. They include one that is restarting on the
+    /// leader, or a failback would use that gap to take the job to a host that lacks it.
+    var names: [String] { present.map(\.name) + crashes.map(\.process.name) }
 
     /// Records that the programs which report on this connection are meant to run for good.
     package mutating func declare(_ connection: UInt64, command: String? = nil) {
@@ -91,7 +101,17 @@ package struct PermanentPrograms {
         let times: [Instant] = crashes.flatMap {
             [$0.time + ReadySettings.grace, $0.time + Self.restartLimit]
         }
-        deadline = times.filter { $0 > now }.min() ?? .never
+        crashDeadline = times.filter { $0 > now }.min() ?? .never
+    }
+
+    mutating func see(ready: [String], _ leadership: JobControl.Leadership, at now: Instant) {
+        let gone = present.filter {
+            leadership != .elsewhere && $0.until > now && !ready.contains($0.name)
+        }
+        present = ready.map { ($0, .never) }
+        for program in gone.prefix(Inventory.itemLimit) {
+            present.append((program.name, min(program.until, now + Self.deploymentLimit)))
+        }
     }
 
     /// The programs that have crashed at least this long ago, unless one of `running` stands in.
