@@ -133,6 +133,16 @@ struct UnitFiles {
         return own?["Type"] == "oneshot" || (own?["ExecStart"] == nil && !isGenerated)
     }
 
+    /// Whether the unit is ordered directly before any mount or disk. Only systemd knows which mounts
+    /// then follow it, because it orders mounts by their paths and devices, and expands all specifiers.
+    func providesDisk(_ unit: UnitName) -> Bool {
+        let later: [UnitName] =
+            (texts[unit]?.names("Before") ?? []) + facts.filter { $1.after.contains(unit) }.keys
+        return later.contains {
+            $0.isMount || $0.kind == .device || $0.prefix == "systemd-cryptsetup"
+        }
+    }
+
     /// Whether the service is certain to start a container that would outlive a kill of the unit.
     func escapes(_ unit: UnitName) -> Bool {
         escapingQuadlets.contains(unit) || escapingQuadlets.contains(unit.template)
