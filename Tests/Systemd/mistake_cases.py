@@ -122,6 +122,9 @@ def name_lacks_its_suffix():
     leader.run("systemctl", "start", f"extra@{leader.name}", check=True)
     assert not leader.is_active(f"extra@{leader.name}"), "the instance has no gate"
     assert not re.search("unit-name-ignored|unit-not-found|unit-link-only", findings(heir)), findings(heir)
+    for machine in fleet.machines:
+        seen = status(machine)
+        assert not seen.get("missing_units") and not seen.get("unattached_units"), seen
 
 
 @pytest.mark.case

@@ -173,6 +173,28 @@ struct UnitSetTests {
         #expect(lines.allSatisfy { $0.detail == side.target.text })
     }
 
+    @Test("the hosts compare a unit that is named after its host by the name as written")
+    func commonNames() {
+        let needs: [UnitName] = [
+            "x@h1.service", "x@all.service", "y@debian.service", "z@h1.service", "z@linked.service",
+        ]
+        var facts = [
+            target: UnitFacts(needs: needs),
+            "x@h1.service": UnitFacts(needs: ["probe-0a1b.service"]),
+            "probe-0a1b.service": UnitFacts(dependsOn: ["x@h1.service"]),
+        ]
+        // `%o` is the same on all hosts, and `z@%l` could be either of two units.
+        facts[target]?.declared = ["x@%H", "x@all.service", "y@%o.service", "z@%l.service"]
+        facts["x@h1.service"]?.declared = ["probe-%m.service"]
+        let set = UnitSet(facts)
+        let members: [UnitReport.Line] = set.leader.expected.map { UnitReport.Line(.member, $0) }
+        var files = JobFiles()
+        files.hasJob = true
+        files.report = UnitReport(text: UnitReport(members + set.setupFindings()).text)
+        let names: [String] = files.leaderUnits.map(\.name.stem)
+        #expect(names == ["probe-%m", "x@%H", "x@all", "y@debian", "z@h1", "z@linked"])
+    }
+
     @Test("faults of the set-up are reported")
     func limits() {
         var facts = [

@@ -6,10 +6,15 @@ package import ElectTypes
 // the leader units, and the last runs of timers.
 
 extension JobFiles {
-    /// The leader units of this host. Empty if no job is installed, because a stale report may
-    /// still name units that have been removed.
+    /// The leader units of this host, under the names that they have on all hosts. Empty if no job
+    /// is installed, because a stale report may still name units that have been removed.
     var leaderUnits: [Inventory.Item] {
-        hasJob ? members.map(\.name).sorted().map { Inventory.Item($0) } : []
+        guard hasJob else { return [] }
+        let common: [UnitReport.Line] = report.all(.commonName)
+        let names: [String] = members.map { member in
+            common.first { $0.unit.text == member.name }?.detail ?? member.name
+        }
+        return names.sorted().map { Inventory.Item($0) }
     }
 
     /// How far the clock of another host may be ahead, in microseconds.

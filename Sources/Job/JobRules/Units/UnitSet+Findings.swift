@@ -2,6 +2,13 @@
 
 import ElectTypes
 
+extension UnitName {
+    /// Whether the name has a specifier whose value differs on each host; see systemd.unit(5).
+    fileprivate var dependsOnHost: Bool {
+        ["%H", "%l", "%q", "%m", "%b"].contains { text.contains($0) }
+    }
+}
+
 extension UnitSet {
     /// Mounts that are not worth a warning: every host has them, and sandboxing options make
     /// services depend on them implicitly.
@@ -51,7 +58,21 @@ extension UnitSet {
                 }
             }
         }
+        let starters: [UnitName] = [leader.target] + leader.expected.sorted()
         return lines + leader.units.flatMap(findings(onLeaderUnit:))
+            + starters.flatMap(commonNames(wantedBy:))
+    }
+
+    /// Finds the units that each host names after itself, as with `Wants=app@%H`. The hosts compare
+    /// such a unit by its name as written, because otherwise each would lack those of the others.
+    private func commonNames(wantedBy starter: UnitName) -> [UnitReport.Line] {
+        let written: [UnitName] = self[starter].declared.map(\.completed)
+        let expanded: Set<UnitName> = Set(self[starter].needs).subtracting(written)
+        return Set(written.filter(\.dependsOnHost)).sorted().compactMap { name in
+            let units: Set<UnitName> = expanded.filter(name.matches)
+            guard units.count == 1, let unit = units.first else { return nil }
+            return UnitReport.Line(.commonName, unit, name.text)
+        }
     }
 
     /// Finds the names in the target's dependencies that attach no unit. The unit that was meant is
