@@ -123,7 +123,10 @@ def witness_is_recovered() -> None:
         create(hosts, "join --witness")
         lose_all(hosts)
         assert "leads only until" in recover(witness)
-        assert advised(witness.electctl("status")[1]) == ["token", "join"]
+        said = witness.electctl("status")[1]
+        assert said.startswith("the job is down") and advised(said) == ["token", "join"], said
+        assert "job-absent" in findings(witness) and "the job is down" in witness.journal
+        assert advised(witness.electctl("job")[1]) == ["token", "join"]
         follow(first, witness)
         eventually("the roles are back", lambda: roles(witness) == ["voter", "observer", "witness"])
         eventually("the server leads", lambda: first.status()["role"] == "leader")

@@ -122,7 +122,8 @@ def witness_is_recovered() -> None:
         at_once(Machine.cut, (h1, h2))
         recover(h3)
         electctl(h3, "wait-leader")
-        assert advised(h3.run("electctl", "status").stdout) == ["token", "join"], "the status gives other advice"
+        said = h3.run("electctl", "status").stdout
+        assert said.startswith("the job is down") and advised(said) == ["token", "join"], said
         for machine in (h1, h2):
             machine.boot()
             gives_way(machine, to="h3")

@@ -71,6 +71,26 @@ struct ClusterFindingTests {
         #expect(problems[0].remedy.hasPrefix("wait until db3 has a vote"))
     }
 
+    @Test("a recovered witness reports the job as down, whether or not it has heard of one")
+    mutating func recoveredWitnessReportsOutage() {
+        status.answer.leader = status.members[0].name
+        status.quorum.voters = 1
+        status.members[0].waitsFor = .witness
+        let outage = "the job is down, because the leader db1 is a recovered witness"
+        for kind in [JobState.Kind.none, .absent] {
+            status.job = JobStatus(JobState(kind), in: status)
+            #expect(problems.map(\.message) == [outage])
+            #expect(problems.map(\.isFault) == [true])
+        }
+        for kind in [JobState.Kind.running, .off] {
+            status.job = JobStatus(JobState(kind), in: status)
+            #expect(problems.last?.kind == .noFailover)
+        }
+        status.members[0].waitsFor = nil
+        status.job = JobStatus(JobState(.none), in: status)
+        #expect(problems.map(\.kind) == [.noFailover])
+    }
+
     @Test("nobody is told to install the job on a recovered witness")
     mutating func recoveredWitnessNeedsNoJob() {
         status.members[0].waitsFor = .witness
