@@ -116,6 +116,23 @@ def survivor_is_lost_too() -> None:
 
 
 @pytest.mark.case
+def host_joins_right_after_giving_way() -> None:
+    """while the survivor still remembers a host's old identity, nobody claims that the name is in use"""
+    with new_hosts() as hosts:
+        survivor, second, _ = hosts
+        create(hosts)
+        does(survivor, "set", "down-after=5m")
+        lose_all(hosts)
+        recover(survivor)
+        give_way(second)
+        follow(second, survivor)
+        views = [lambda: survivor.journal, lambda: second.journal, lambda: second.electctl("status")[1]]
+        for view in views:
+            eventually("the advice is to wait", lambda view=view: "keep the old one stopped and wait" in view())
+            assert "is in use" not in view(), view()
+
+
+@pytest.mark.case
 def witness_is_recovered() -> None:
     """the first server that joins leads without a further command, and the witness is a witness again"""
     with new_hosts() as hosts:

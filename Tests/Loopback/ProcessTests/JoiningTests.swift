@@ -52,7 +52,7 @@ extension ProcessTests {
             let n1 = try cluster["n1"]
             let other = try cluster["n2"]
             try other.join(n1, name: "n1")
-            let sentence = "the name n1 is in use by a host with another key; give this one another"
+            let sentence = "the name n1 was recently used by a host with another key; if the new"
             #expect(try n1.program?.says(sentence) == true)
             #expect(try other.program?.says(sentence) == true)
             #expect(try n1.leader().epoch == first.epoch)

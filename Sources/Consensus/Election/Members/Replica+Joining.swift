@@ -247,9 +247,10 @@ extension Replica {
         let wait: TimeSpan =
             isReserved(old, from: new, in: state) ? own.limits.nameReservationTime : .zero
         maintenance.recordNamesake(new.id, wait: replacesAutomatically ? wait : nil, at: now)
+        // The member is often the same host, which has just got a new identity and only needs to wait.
         let reason: String =
-            "the name \(old.id) is in use by a host with another key; give this one "
-            + "another Name=, or stop the other and wait until it is down"
+            "the name \(old.id) was recently used by a host with another key; if the new host replaces "
+            + "that one, keep the old one stopped and wait; otherwise give the new host another Name="
         refuseJoin(of: new.id, reason, at: now)
     }
 
