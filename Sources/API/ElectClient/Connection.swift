@@ -142,6 +142,7 @@ struct Subscription: ~Copyable, HoldConnection {
     /// Calls without a reply, which are sent before each call.
     var preamble: [UInt8]
     private let call: [UInt8]
+    private let isHold: Bool
     private var connection: Connection?
     private var backoff = ConnectBackoff()
     private var hasReply = false
@@ -157,6 +158,7 @@ struct Subscription: ~Copyable, HoldConnection {
         self.socket = socket ?? Electd.socket
         self.preamble = preamble
         call = Call(request, more: true).bytes()
+        isHold = request == .hold
     }
 
     /// Connects and sends the call. Fails if electd is not running.
@@ -212,7 +214,15 @@ struct Subscription: ~Copyable, HoldConnection {
         until end: Instant
     ) throws(ClientError) -> Connection {
         hasReply = false
-        try connection.send(preamble + call, deadline: end)
+        try connection.send((isHold ? socketReport : []) + preamble + call, deadline: end)
         return connection
+    }
+
+    /// Tells electd whether a relay is in between, whose end would not be the end of the work. The
+    /// file is examined after connecting, because a restart of electd may replace it until then.
+    private var socketReport: [UInt8] {
+        let file: FileIdentity? = try? FileIdentity(FileSystem.status(of: socket))
+        let report = SetReady(name: SetReady.socketName, isReady: true, reason: file?.text)
+        return report.bytes(oneway: true)
     }
 }

@@ -10,7 +10,7 @@ import SystemPackage
 /// A fake electd: real sockets, without elections.
 ///
 /// It serves one connection at a time on its own thread. The test's closure gets the number of the
-/// connection, from 0, and the call.
+/// connection, from 0, and each call that expects a reply.
 public final class FakeDaemon: Sendable {
     /// A step in handling a call.
     public enum Step: Sendable {
@@ -72,6 +72,7 @@ public final class FakeDaemon: Sendable {
             while let message = try? splitter.next() {
                 guard let call = try? decoder.decode(message) else { return }
                 received.withLock { $0.append(call) }
+                if call.oneway { continue }
                 for step in script(number, call) {
                     switch step {
                     case .send(let bytes): _ = stream.send(bytes, until: nil)

@@ -2,6 +2,7 @@
 
 import ElectClient
 import FakeElectd
+import Linux
 import Synchronization
 import Testing
 
@@ -39,7 +40,9 @@ struct HoldTests {
         var hold = try Hold(socket: daemon.socket)
         #expect(try notices(3, &hold) == [.held(held), .letGo(letGo), .held(held)])
         #expect(try hold.next(timeout: .milliseconds(1)) == nil)
-        #expect(daemon.calls == [Call(.hold, more: true)])
+        let file: String? = try FileIdentity(daemon.socket)?.text
+        let report = SetReady(name: "Hold=socket", isReady: true, reason: file)
+        #expect(daemon.calls == [Call(.setReady(report), oneway: true), Call(.hold, more: true)])
     }
 
     @Test("letGo closes the connection, and the next claim uses another")

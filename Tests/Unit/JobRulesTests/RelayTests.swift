@@ -41,6 +41,32 @@ import Testing
         #expect(!host.jobs.local.isHeld)
     }
 
+    @Test("for Hold, it waits for the newest lease, which it stores for a restarted daemon")
+    func leasePage() {
+        host.jobs.markRelayed(1)
+        host.change { $0.jobs.hold(1) }
+        host.pass(200)
+        let end: Instant = host.now + .milliseconds(1200)
+        let effects = host.change {
+            $0.facts.leadership = .here(.init(epoch: 1, writtenAt: $0.now, validUntil: end))
+            $0.facts.election.handsOver = true
+            $0.jobs.close(1)
+        }
+        #expect(effects.contains(.promise(until: end)))
+        host.pass(1199)
+        #expect(host.jobs.local.isHeld && host.jobs.holderCount == 1)
+        host.pass(1)
+        #expect(!host.jobs.local.isHeld && host.jobs.holderCount == 0)
+    }
+
+    @Test("the end of a hold without a name keeps no named caller waiting")
+    func unnamed() {
+        host.jobs.markRelayed(1)
+        host.change { $0.jobs.hold(1) }
+        host.change { $0.jobs.close(1) }
+        #expect(call(as: worker, on: 2))
+    }
+
     @Test("a caller that was only waiting delays nothing")
     func waiting() {
         host.facts.election.handsOver = true

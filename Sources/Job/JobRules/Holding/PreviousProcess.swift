@@ -35,14 +35,19 @@ struct FormerPrograms {
     var reconnectBy: Instant?
     /// How many holds there were, and the later deadline that applies until as many are back.
     var expected: (count: Int, until: Instant)?
-    /// When to stop waiting for programs that use KeepHold, and so work on without reconnecting.
+    /// When to stop waiting for programs that work on without reconnecting.
     var workEndsBy: Instant?
+    /// The same for callers of Hold that a relay has cut off. This keeps no named caller waiting, or
+    /// a series of `electctl run` behind a relay could prevent such a caller from ever starting.
+    var cutOffUntil: Instant?
 
     var mayReconnect: Bool { reconnectBy != nil || expected != nil }
 
     var mayWork: Bool { mayReconnect || workEndsBy != nil }
+    var delaysHandover: Bool { mayWork || cutOffUntil != nil }
     var deadline: Instant {
-        min(reconnectBy ?? .never, expected?.until ?? .never, workEndsBy ?? .never)
+        let workEnd: Instant = min(workEndsBy ?? .never, cutOffUntil ?? .never)
+        return min(reconnectBy ?? .never, expected?.until ?? .never, workEnd)
     }
 
     mutating func expire(_ leadership: JobControl.Leadership, holds: Int, at now: Instant) {
@@ -52,5 +57,6 @@ struct FormerPrograms {
         }
         if reconnectBy ?? .never <= now { reconnectBy = nil }
         if workEndsBy ?? .never <= now || leadership == .elsewhere { workEndsBy = nil }
+        if cutOffUntil ?? .never <= now || leadership == .elsewhere { cutOffUntil = nil }
     }
 }

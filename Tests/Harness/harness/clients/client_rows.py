@@ -204,8 +204,7 @@ CURRENT = [
 ]
 _ALIKE = {
     "run": situations.LOST_TOUCH,
-    **dict.fromkeys(("threads", "Swift"), situations.LOST_TOUCH_WITH_SIBLING),
-    **dict.fromkeys(("Go", "Node"), situations.LOST_RELAY),
+    **dict.fromkeys(("threads", "Swift", "Go", "Node"), situations.LOST_TOUCH_WITH_SIBLING),
     **dict.fromkeys(("Hold-eventlet", "Hold-Swift"), situations.LOST_HOLD),
 }
 ALIKE = [dataclasses.replace(row, situations=_ALIKE[row.name]) for row in CURRENT if row.name in _ALIKE]

@@ -219,16 +219,22 @@ def relay(host: Host, path: pathlib.Path) -> Iterator[None]:
             os.killpg(process.pid, signal.SIGKILL)
 
 
-def killed_relay(trial: Trial) -> None:
+def killed_relay(trial: Trial, restarts: bool = False) -> None:
     """For electd, this looks like a crash of the program, whose work however continues until its deadline."""
     host = trial.cluster.others(trial.leader)[0]
-    path = host.directory / "relay.sock"
+    path = (host.runtime if trial.row.reads_lease_page else host.directory) / "relay.sock"
+    path.unlink(missing_ok=True)  # the socket of a relay that was killed
     with trial.program_with_socket(host, path):
         with relay(host, path):
             trial.wait("a transfer", lambda: trial.leader.electctl("transfer", host.name)[0] == 0)
             trial.settle()
             assert trial.leader is host, f"the job has moved to {trial.leader.name}"
-        trial.wait_for_job("works", above=trial.epoch)
+        if restarts:
+            time.sleep(LEASE / 3)  # the lease at the restart then lasts that much longer than the work's
+            restart(trial)
+            move_on(trial)
+        else:
+            trial.wait_for_job("works", above=trial.epoch)
         trial.wait("the end of the work", lambda: any(line[2:4] == (trial.epoch, "ended") for line in trial.lines()))
 
 
@@ -295,6 +301,12 @@ def move_on(trial):
 def killed_program(trial):
     trial.kill_program(trial.leader)
     trial.wait_for_job("works", above=trial.epoch)
+
+
+def replaced_program(trial: Trial) -> None:
+    with takeover(trial):
+        trial.kill_program(trial.leader)
+    trial.start_program(trial.leader)
 
 
 @contextlib.contextmanager
@@ -519,18 +531,19 @@ LOST_TOUCH = {
     "paused, restart, off": (paused_restart_and_off, 2 * LEASE + SLACK),
     "only the socket": (only_the_socket, SLACK),
     "no way back": (no_way_back, LEASE / 2 + SLACK),
+    "killed relay": (killed_relay, SLACK),
+    "killed relay, restart": (lambda trial: killed_relay(trial, restarts=True), SLACK),
+    # Without a relay, a crash of the program must move the job at once.
+    "killed program": (replaced_program, SLACK),
     **{name: ALL[name] for name in ("hung daemon", "killed daemon")},
 }
 # Each `electctl run` has its own command, so all of them work.
 LOST_TOUCH_WITH_SIBLING = {**LOST_TOUCH, "two callers": (two_callers, LEASE / 2 + SLACK)}
-# Only a client that needs no lease page works through a relay. Without one, its crash must move the job at once.
-LOST_RELAY = {
-    **LOST_TOUCH_WITH_SIBLING,
-    "killed relay": (killed_relay, SLACK),
-    "killed program": ALL["killed program"],
-}
 # The low-level holds follow the same rule, but end no process.
-LOST_HOLD = {name: LOST_TOUCH[name] for name in ("no daemon yet", "crash, return", "restarts while off", "no way back")}
+LOST_HOLD = {
+    name: LOST_TOUCH[name]
+    for name in ("no daemon yet", "crash, return", "restarts while off", "no way back", "killed relay")
+}
 # The ways in which the work or its program ends, for the clients that supervise the work.
 ENDINGS = {
     "no daemon yet": ALL["no daemon yet"],
