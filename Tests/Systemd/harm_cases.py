@@ -227,7 +227,7 @@ def special_instance_is_free():
 
 @pytest.mark.case
 def data_on_a_mount():
-    """a service waits for a slow or absent disk by itself, and the doctor names a oneshot that does not"""
+    """a service waits for a slow or absent disk, but not a disabled one; the doctor names a oneshot that does not"""
     files = {
         "/etc/fstab": "disk /srv/data slow noauto 0 0\n",
         "electd-leader.target.d/data.conf": example("electd-switch.8", "# systemctl edit electd-leader"),
@@ -235,6 +235,7 @@ def data_on_a_mount():
         "load.service": f"{ONESHOT}ExecStart=ls /srv\n{INSTALL}",
     }
     for machine in fleet.machines:
+        machine.write("/etc/systemd/system/old.mount", f"[Mount]\nWhat=/gone\nWhere=/old\nType=ext4\n{INSTALL}")
         helper = '#!/bin/sh\nsleep 1; [ ! -e /run/absent ] && exec mount -t tmpfs tmpfs "$2"\n'
         machine.write("/usr/sbin/mount.slow", helper, mode=0o755)
     everywhere("mkdir /srv/data")
@@ -248,6 +249,8 @@ def data_on_a_mount():
         wait_until_ticking(heir, "db")
         below = [machine.name for machine in fleet.machines if (machine.root / "srv/data/written").exists()]
         assert not below, f"the service has written below the mount point on {below}"
+        # The doctor examines a disabled mount too.
+        leader.file("/etc/systemd/system/old.mount").unlink()
         edit(leader, "load.service", "[Unit]\nRequiresMountsFor=/srv/data\n")
         eventually("the finding is gone", lambda: "unit-mount-order" not in findings(leader), within=15)
 
