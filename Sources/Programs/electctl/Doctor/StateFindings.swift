@@ -98,6 +98,14 @@ struct StateSnapshot {
 }
 
 extension Finding {
+    fileprivate static func gone(_ path: String) -> Finding {
+        .fault(
+            "state-gone",
+            "\(path) was removed while electd runs",
+            remedy: "\(run: "journalctl -u electd") before you restart electd: it says what is lost"
+        )
+    }
+
     fileprivate static func copied(_ objection: String) -> Finding {
         .fault(
             "state-copied",
@@ -111,14 +119,8 @@ extension Finding {
 /// this machine. The daemon tests its record itself.
 func examine(filesOf setup: Setup) -> Examination {
     let page: String = RuntimeFile.lease.path(in: setup.runtimeDirectory)
-    let gone = [page].filter { FileSystem.lookupError($0) == .noSuchFileOrDirectory }
-    var findings = gone.map {
-        Finding.fault(
-            "state-gone",
-            "\($0) was removed while electd runs",
-            remedy: "\(run: "journalctl -u electd") before you restart electd: it says what is lost"
-        )
-    }
+    let isGone: Bool = FileSystem.lookupError(page) == .noSuchFileOrDirectory
+    var findings: [Finding] = isGone ? [.gone(page)] : []
     // /etc/machine-id may have changed while electd runs, which would prevent its next start.
     if let directory = try? Directory.open(setup.stateDirectory),
         let objection = MachineBinding.objection(to: directory)
@@ -127,7 +129,7 @@ func examine(filesOf setup: Setup) -> Examination {
     }
     return Examination(
         "files",
-        summary: gone.isEmpty ? "the lease page is in place" : "removed",
+        summary: isGone ? "removed" : "the lease page is in place",
         findings
     )
 }
