@@ -116,7 +116,8 @@ extension World {
         }
         let healthyHosts = hosts.indices.filter { !probe.brokenHosts.contains($0) }
         let allowedStops = probe.brokenHosts.count * Self.stopsPerBrokenHost
-        let longestTurn: TimeSpan = probe.delay + Self.timeToMove + electionBound * 2
+        let reboot: TimeSpan = probe.action == .crashHost ? electionBound * 2 : .zero
+        let longestTurn: TimeSpan = probe.delay + Self.timeToMove + reboot
         let deadline = now + longestTurn * (allowedStops + 1)
         var stops = 0
         while stops <= allowedStops, now < deadline {
