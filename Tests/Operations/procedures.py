@@ -599,5 +599,5 @@ def no_command_is_forgotten(created):
     printed = set(re.findall(r"`((?:electctl|systemctl) [^`]*)`", text))
     # The text only mentions these, without arguments.
     names = {f"electctl {name}" for name in ("create", "init", "pause", "remove", "run", "set")} | {"systemctl stop"}
-    # patch_each_host runs these as lines of BEFORE and AFTER.
-    assert printed - names - executed - {CHECK, UNLOCK} == set()
+    # patch_each_host runs the first two as lines of BEFORE and AFTER, and blocked_after_a_purge in Systemd the third.
+    assert printed - names - executed - {CHECK, UNLOCK, "systemctl daemon-reload"} == set()
