@@ -96,12 +96,10 @@ struct Publisher: ~Copyable {
         membersUntil = Instant(status.membersUntil ?? 0)
         // An unchanged status is not written again, and so would not show that writing works.
         if lastWriteError != nil { files = StatusFile() }
-        let isRefresh: Bool = files.isRefresh(status)
-        if !isRefresh { page.statusRevision = 0 }
         do throws(SystemError) {
-            try files.write(status, in: directory)
+            try files.write(status, in: directory) { page.statusRevision = 0 }
             // The time makes the number differ from those of earlier daemons too.
-            if !isRefresh { page.statusRevision = UInt64(Instant.now()) }
+            if page.statusRevision == 0 { page.statusRevision = UInt64(Instant.now()) }
             lastWriteError = nil
             hasOutdatedFiles = false
             return nil

@@ -20,12 +20,12 @@ struct StatusFile {
             members = MemberList(status).text
         }
 
-        /// Patches the times in the encoded files. Returns false if anything else has changed.
-        mutating func move(to other: Status) -> Bool {
-            guard status.differsOnlyInMoments(from: other) else { return false }
+        /// Takes the times of a status that is otherwise the same, if possible without encoding it.
+        mutating func move(to other: Status) {
             status = other
-            return json.move(to: other.moments)
-                && environment.move(to: [other.answer.validUntil])
+            let fits: Bool =
+                json.move(to: other.moments) && environment.move(to: [other.answer.validUntil])
+            if !fits { self = Written(other) }
         }
     }
 
@@ -38,18 +38,21 @@ struct StatusFile {
         json: RuntimeFile.status.rawValue, environment: "status.env", members: "members"
     )
 
-    /// Whether the files already have this status, apart from its times.
-    func isRefresh(_ status: Status) -> Bool {
-        written?.status.differsOnlyInMoments(from: status) == true
-    }
-
+    /// - Parameter beforeChange: runs first if the files will change in more than their times.
     mutating func write(
         _ status: Status,
-        in directory: borrowing Directory
+        in directory: borrowing Directory,
+        beforeChange: () -> Void = {}
     ) throws(SystemError) {
         if let written, written.status == status { return }
-        var new = written.take() ?? Written(status)
-        if new.status != status, !new.move(to: status) { new = Written(status) }
+        let new: Written
+        if var old = written.take(), old.status.differsOnlyInMoments(from: status) {
+            old.move(to: status)
+            new = old
+        } else {
+            beforeChange()
+            new = Written(status)
+        }
         let texts = [
             (Self.names.json, new.json), (Self.names.environment, new.environment),
         ]
