@@ -100,16 +100,17 @@ def empty_target_follows_the_leader():
 
 
 @pytest.mark.case
-def three_steps_reboot_a_host():
+def short_steps_reboot_a_host():
     """the short procedure of electd-operations(7) reboots the leader, after which the next host may stop"""
     section = read("electd-operations.7").split("=== Patch and reboot a host\n")[1].split("\n=")[0]
-    check, wait = re.findall(r"(?m)^\. Run `(.*?)`", section)
+    lock, check, wait, unlock = re.findall(r"`(electctl .*?)`", section)
     leader, follower = disable_job()
-    everywhere(check, [leader])
+    everywhere(f"{lock} && {check}", [leader])
     leader.reboot()
-    everywhere(wait, [leader])
+    assert follower.run(*lock.split(), "--no-wait").returncode == 3, "the reboot has released the lock"
+    everywhere(f"{wait} && {unlock}", [leader])
     assert fleet.agreed() is not leader
-    everywhere("electctl ok-to-stop", [follower])
+    everywhere(f"{lock} --no-wait && electctl ok-to-stop", [follower])
 
 
 @pytest.mark.case
