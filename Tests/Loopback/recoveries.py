@@ -141,8 +141,8 @@ def witness_is_recovered() -> None:
         lose_all(hosts)
         assert "leads only until" in recover(witness)
         said = witness.electctl("status")[1]
-        assert said.startswith("the job is down") and advised(said) == ["token", "join"], said
-        assert "job-absent" in findings(witness) and "the job is down" in witness.journal
+        assert said.startswith("no job runs") and advised(said) == ["token", "join"], said
+        assert "job-absent" in findings(witness) and "no job runs" in witness.journal
         assert advised(witness.electctl("job")[1]) == ["token", "join"]
         follow(first, witness)
         eventually("the roles are back", lambda: roles(witness) == ["voter", "observer", "witness"])

@@ -123,7 +123,7 @@ def witness_is_recovered() -> None:
         recover(h3)
         electctl(h3, "wait-leader")
         said = h3.run("electctl", "status").stdout
-        assert said.startswith("the job is down") and advised(said) == ["token", "join"], said
+        assert said.startswith("no job runs") and advised(said) == ["token", "join"], said
         for machine in (h1, h2):
             machine.boot()
             gives_way(machine, to="h3")

@@ -71,12 +71,12 @@ struct ClusterFindingTests {
         #expect(problems[0].remedy.hasPrefix("wait until db3 has a vote"))
     }
 
-    @Test("a recovered witness reports the job as down, whether or not it has heard of one")
+    @Test("a recovered witness reports that no job runs, whether or not it has heard of one")
     mutating func recoveredWitnessReportsOutage() {
         status.answer.leader = status.members[0].name
         status.quorum.voters = 1
         status.members[0].waitsFor = .witness
-        let outage = "the job is down, because the leader db1 is a recovered witness"
+        let outage = "no job runs, because the leader db1 is a recovered witness"
         for kind in [JobState.Kind.none, .absent] {
             status.job = JobStatus(JobState(kind), in: status)
             #expect(problems.map(\.message) == [outage])
