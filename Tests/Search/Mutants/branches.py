@@ -14,8 +14,8 @@ from mutant import ListError, Mutant
 
 Place = tuple[int, int]
 
-# Comments and strings are matched so that the braces in them do not count.
-TOKEN = re.compile(r'//.*|(#*)"""(?s:.*?)"""\1|#".*?"#|"(?:\\.|[^"\\\n])*"|[{}]')
+# Comments, strings and the default value `= {}` are matched so that the braces in them do not count.
+TOKEN = re.compile(r'//.*|(#*)"""(?s:.*?)"""\1|#".*?"#|"(?:\\.|[^"\\\n])*"|= \{\}|[{}]')
 # What stands before the opening brace of a function, initializer, subscript or computed property.
 DECLARATION = re.compile(r"\bfunc |(?<![.\w])(init\??|subscript)\(|\bvar \w+: [^=\n]+\Z")
 INITIAL_VALUE = re.compile(r"\b(?:let|var) \w+(?:: [^=\n]+)? = (.+)")
