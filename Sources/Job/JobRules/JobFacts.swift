@@ -28,6 +28,8 @@ package struct JobFacts: Equatable {
     package var missingPart: JobState?
     /// Whether the daemon has just restarted, and still waits for programs to reconnect.
     package var awaitsHolders = false
+    /// Whether a program has lost its connection, and may still be working.
+    package var hasLostHolder = false
     package var handsOver = false
     /// The programs that are slow to let go, such as "process 712 (gunicorn)"; nil if there are none.
     package var slowHolders: String?
@@ -97,7 +99,7 @@ extension JobState {
         } else if let end, gate != .closed || facts.hasHolder {
             self.init(.stopping, unit: awaited ?? "", cause: .other(end))
         } else if facts.isOff {
-            self.init(.off)
+            self = facts.hasLostHolder ? Self(.stopping, cause: .other("jobs=off")) : Self(.off)
         } else if !facts.hasJob {
             self.init(withoutUnits: facts, block: block)
         } else if let end {

@@ -59,6 +59,21 @@ import Testing
         #expect(!host.jobs.local.isHeld && host.jobs.holderCount == 0)
     }
 
+    @Test(
+        "under jobs=off, the job is not off until its work has had to end",
+        arguments: [false, true]
+    )
+    func jobsOff(isKeepHold: Bool) {
+        host.jobs.markRelayed(1)
+        host.change { isKeepHold ? $0.jobs.keepHold(1, at: $0.now) : $0.jobs.hold(1) }
+        host.change { $0.jobs.close(1) }
+        host.change { $0.facts.election.isOff = true }
+        host.pass(1049)
+        #expect(host.jobs.local.state?.kind == .stopping)
+        host.pass(151)
+        #expect(host.jobs.local.state?.kind == .off)
+    }
+
     @Test("the end of a hold without a name keeps no named caller waiting")
     func unnamed() {
         host.jobs.markRelayed(1)

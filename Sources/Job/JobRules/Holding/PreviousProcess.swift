@@ -44,7 +44,9 @@ struct FormerPrograms {
     var mayReconnect: Bool { reconnectBy != nil || expected != nil }
 
     var mayWork: Bool { mayReconnect || workEndsBy != nil }
-    var delaysHandover: Bool { mayWork || cutOffUntil != nil }
+    /// Whether a program is known to have held the leadership, and its work may not have ended.
+    var hasLostHolder: Bool { expected != nil || workEndsBy != nil || cutOffUntil != nil }
+    var delaysHandover: Bool { mayReconnect || hasLostHolder }
     var deadline: Instant {
         let workEnd: Instant = min(workEndsBy ?? .never, cutOffUntil ?? .never)
         return min(reconnectBy ?? .never, expected?.until ?? .never, workEnd)
