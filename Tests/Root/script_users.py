@@ -38,11 +38,11 @@ LEADS = (0, 0, 0, 124, 0, 0, 3)
 FOLLOWS = (0, 3, 0, 0, 0, 0, 3)
 UNSURE = (4, 4, 124, 0, 4, 4, 4)
 NO_DAEMON = (69, 69, 124, 0, 69, 69, 69)
-# The exit statuses of these commands for root and for an ordinary user, and a text in the output of `status`.
+# The exit statuses of these commands for root and for an ordinary user, and a pattern in the output of `status`.
 TABLE = {
-    "leads": (LEADS, LEADS, ", leader\n"),
-    "follows": (FOLLOWS, FOLLOWS, ", follower\n"),
-    "cut off": (UNSURE, UNSURE, ", unsure\n"),
+    "leads": (LEADS, LEADS, r"\n\* .*this host"),
+    "follows": (FOLLOWS, FOLLOWS, r"\nLeader +n\d(?s:.*)\n  n\d .*this host"),
+    "cut off": (UNSURE, UNSURE, r"\nLeader +unknown"),
     "frozen": (NO_DAEMON, UNSURE, "the log of electd"),
     "crashed": (NO_DAEMON, UNSURE, "the log of electd"),
     "stopped": (NO_DAEMON, NO_DAEMON, "it has stopped"),
@@ -60,7 +60,7 @@ def users():
 
 def check(host, state, watches):
     """Waits until both watchers of this host have noticed its state, and compares all commands with the table."""
-    *statuses, text = TABLE[state]
+    *statuses, pattern = TABLE[state]
     page = host.page()
     line = f"{page.leader} {page.epoch}" if state in ("leads", "follows") else ""
     for watch in watches:
@@ -76,7 +76,7 @@ def check(host, state, watches):
     for expected, row in zip(statuses, rows):
         results = dict(zip(COMMANDS, row))
         assert tuple(code for code, _ in results.values()) == expected, (state, results)
-        assert text in results["status"][1], (state, results)
+        assert re.search(pattern, results["status"][1]), (state, results)
         assert not line or results["leader"][1] == page.leader
 
 
