@@ -28,7 +28,7 @@ package struct JobFacts: Equatable {
     package var missingPart: JobState?
     /// Whether the daemon has just restarted, and still waits for programs to reconnect.
     package var awaitsHolders = false
-    /// Whether a program has lost its connection, and may still be working.
+    /// Whether a program may still be working, although it has lost its connection or is overdue.
     package var hasLostHolder = false
     package var handsOver = false
     /// The programs that are slow to let go, such as "process 712 (gunicorn)"; nil if there are none.

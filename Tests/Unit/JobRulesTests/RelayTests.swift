@@ -74,6 +74,23 @@ import Testing
         #expect(host.jobs.local.state?.kind == .off)
     }
 
+    @Test(
+        "under jobs=off, a relay that hangs beyond HoldLimit= keeps the job stopping, and is named"
+    )
+    func hungRelay() {
+        host.facts.leadership = .here(.init(epoch: 1, writtenAt: host.now, validUntil: .never))
+        host.facts.program = { "process \($0) (socat)" }
+        host.change { $0.jobs.hold(1) }
+        host.change { $0.facts.election.isOff = true }
+        host.pass(60_000)
+        #expect(host.jobs.local.state?.kind == .stopping)
+        let reason = host.jobs.local.state?.reason.text
+        #expect(reason == "jobs=off; waiting for process 1 (socat) to let go")
+        #expect(!host.jobs.local.isHeld)
+        host.change { $0.jobs.close(1) }
+        #expect(host.jobs.local.state?.kind == .off)
+    }
+
     @Test("the end of a hold without a name keeps no named caller waiting")
     func unnamed() {
         host.jobs.markRelayed(1)

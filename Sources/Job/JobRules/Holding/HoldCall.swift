@@ -100,6 +100,9 @@ struct HoldCall {
     var until: Instant? { if case .lettingGo(let until) = phase { until } else { nil } }
     /// Whether a hand-over waits for this program.
     var delaysHandover: Bool { phase == .held || until != nil }
+    /// Whether `HoldLimit=` has passed, and the program may still work. A caller of Hold that has
+    /// missed the request to let go finds a renewed lease on the page for as long as this host leads.
+    var worksOverdue: Bool { method == .hold && phase == .overdue }
 
     mutating func callAgain(at now: Instant) {
         awaitsReply = true
