@@ -367,6 +367,15 @@ struct DoctorTests {
         #expect(rule("drop", "meta l4proto { tcp, udp } th dport 7377 accept") == nil)
         let wordy = "udp dport 7377 log prefix \"no accept\" reject comment \"not yet\""
         #expect(rule("accept", wordy) == wordy)
+        // iptables-nft uses extensions, whose details the JSON does not show.
+        let commented = "udp dport 7377  counter packets 0 bytes 0 drop"
+        #expect(rule("accept", commented) == commented)
+        #expect(
+            rule("accept", "udp dport 7377 counter packets 0 bytes 0 log", commented) == commented
+        )
+        let invalid = "ct state invalid counter packets 0 bytes 0 drop"
+        #expect(rule("accept", invalid) == nil)
+        #expect(rule("accept", invalid, commented) == commented)
         // A rule that the parser does not understand leads to no finding.
         #expect(rule("drop", "ip saddr @members accept") == nil)
         #expect(rule("drop", "udp sport 7378 accept") == nil)

@@ -38,6 +38,8 @@ struct Firewall {
         case accepted, dropped, passed, unclear
     }
 
+    private static let drops: [String] = ["drop", "reject", "REJECT"]
+
     private let objects: [Ruleset.Object]
     private let list: ([String]) -> String?
 
@@ -79,12 +81,11 @@ struct Firewall {
     private func verdict(of rule: Rule, _ source: SocketAddress?, _ port: UInt16) -> Verdict {
         for statement in rule.expr {
             if statement["accept"] != nil { return .accepted }
-            if statement["drop"] != nil || statement["reject"] != nil { return .dropped }
-            // iptables-nft rejects through an extension.
-            if statement["xt"]?["name"] == .text("REJECT") { return .dropped }
-            if statement["counter"] != nil || statement["log"] != nil { continue }
+            if statement.isAny(of: Self.drops) { return .dropped }
+            if statement.isAny(of: ["counter", "log", "LOG", "comment"]) { continue }
             guard let match = statement["match"], let holds = holds(match, source, port) else {
-                return .unclear
+                // A rule that can only drop cannot save the datagram from a later one.
+                return rule.expr.contains { $0.isAny(of: Self.drops) } ? .passed : .unclear
             }
             if !holds { return .passed }
         }
@@ -142,6 +143,11 @@ private enum Expression: Decodable, Equatable {
     }
 
     var text: String? { if case .text(let text) = self { text } else { nil } }
+
+    /// Whether this statement, or the extension of iptables-nft that it calls, has one of these names.
+    func isAny(of names: [String]) -> Bool {
+        names.contains { self[$0] != nil || self["xt"]?["name"] == .text($0) }
+    }
 
     private var number: Int? { if case .number(let number) = self { number } else { nil } }
 
