@@ -149,6 +149,21 @@ def job_on_a_new_observer() -> None:
 
 
 @pytest.mark.case
+def copy_of_a_unit_that_the_leader_lacks() -> None:
+    """a follower reports a unit that runs there unattached, even if only the other follower still has it attached"""
+    leader = fleet.ready()
+    detached, attached = fleet.others(leader)
+    write({"app.service": PACKAGED})
+    edit(attached, TARGET, "[Unit]\nWants=app.service\n")
+    eventually("the hosts differ", lambda: status(detached).get("missing_units"))
+    assert "job-unit-on-follower" not in doctor_findings(detached)
+
+    everywhere("systemctl start app", [leader, detached])
+    eventually("it is a fault", lambda: status(detached)["diagnosis"]["severity"] == "fault")
+    assert "fault: app.service belongs to the leader" in electctl(detached, "doctor", code=1)
+
+
+@pytest.mark.case
 def blocked_after_a_purge() -> None:
     """an enabled service stays blocked after a purge and a reboot, until the file that the purge names is deleted"""
     leader = attach({"app.service": PACKAGED}, "[Unit]\nWants=app.service\n")

@@ -25,9 +25,12 @@ extension Placement {
         }
     }
 
-    /// The names of a voter's leader units that are not among these.
-    package func units(of voter: NodeID, missingFrom own: [Inventory.Item]) -> [String] {
-        self[voter].units.filter { !own.contains($0) && !$0.name.hasSuffix(".target") }.map(\.name)
+    /// The sorted names of the leader units that are not among these. The other possible leaders
+    /// count too, because a package upgrade may have detached a unit on the leader as well.
+    package func units(missingFrom own: [Inventory.Item], leader: NodeID) -> [String] {
+        let sources = hosts.filter { $0.id == leader || ($0.isUp && $0.isEligible) }
+        let missing = sources.flatMap(\.units).filter { !own.contains($0) }.map(\.name)
+        return Set(missing).filter { !$0.hasSuffix(".target") }.sorted()
     }
 
     /// The unit of another candidate's virtual IP, if this host has none at all. A candidate that is

@@ -150,6 +150,19 @@ private let address = HostReport.address
         #expect([hosts.a.id, hosts.b.id].map(hosts.placement.handicap) == [1, 0])
     }
 
+    @Test("a unit must not run unattached if the leader or any other possible leader has it")
+    func unattached() {
+        func missing(leader: NodeID, _ change: (inout ThreeHosts) -> Void = { _ in }) -> [String] {
+            hosts.with(change).placement.units(missingFrom: hosts.a.units, leader: leader)
+        }
+        #expect(missing(leader: hosts.b.id) == [address])
+        #expect(missing(leader: hosts.c.id) == [address])
+        #expect(missing(leader: hosts.c.id) { $0.c.install(address, "x.target") } == [address])
+        #expect(missing(leader: hosts.c.id) { $0.b.isUp = false } == [])
+        #expect(missing(leader: hosts.c.id) { $0.b.isEligible = false } == [])
+        #expect(missing(leader: hosts.b.id) { $0.b.isEligible = false } == [address])
+    }
+
     @Test("a leader misses the virtual IP of another candidate, unless it has one")
     func virtualIP() {
         #expect(hosts.placement.missingVirtualIP == address)
