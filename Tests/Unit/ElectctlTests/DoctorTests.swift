@@ -379,6 +379,7 @@ struct DoctorTests {
         // A rule that the parser does not understand leads to no finding.
         #expect(rule("drop", "ip saddr @members accept") == nil)
         #expect(rule("drop", "udp sport 7378 accept") == nil)
+        #expect(rule("drop", "udp dport vmap { 7377 : accept } drop") == nil)
         #expect(rule("drop", "ip saddr 10.0.0.1-10.0.0.9 accept") == nil)
         #expect(rule("accept", "udp dport != 7377 drop") == nil)
         #expect(Firewall { _ in "no JSON" }.rule(dropping: db2, port: 7377) == nil)

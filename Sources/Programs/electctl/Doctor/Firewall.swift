@@ -84,8 +84,9 @@ struct Firewall {
             if statement.isAny(of: Self.drops) { return .dropped }
             if statement.isAny(of: ["counter", "log", "LOG", "comment"]) { continue }
             guard let match = statement["match"], let holds = holds(match, source, port) else {
-                // A rule that can only drop cannot save the datagram from a later one.
-                return rule.expr.contains { $0.isAny(of: Self.drops) } ? .passed : .unclear
+                // A rule that only drops cannot save the datagram from a later one, but a map can.
+                let drops: Bool = rule.expr.contains { $0.isAny(of: Self.drops) }
+                return drops && !rule.expr.contains { $0["vmap"] != nil } ? .passed : .unclear
             }
             if !holds { return .passed }
         }
