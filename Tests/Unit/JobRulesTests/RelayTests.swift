@@ -80,6 +80,7 @@ import Testing
     func hungRelay() {
         host.facts.leadership = .here(.init(epoch: 1, writtenAt: host.now, validUntil: .never))
         host.facts.program = { "process \($0) (socat)" }
+        host.jobs.markRelayed(1)
         host.change { $0.jobs.hold(1) }
         host.change { $0.facts.election.isOff = true }
         host.pass(60_000)
@@ -87,7 +88,14 @@ import Testing
         let reason = host.jobs.local.state?.reason.text
         #expect(reason == "jobs=off; waiting for process 1 (socat) to let go")
         #expect(!host.jobs.local.isHeld)
+
+        // If the relay is killed now, its program may work until the present lease ends.
+        let end: Instant = host.now + .milliseconds(1200)
+        host.facts.leadership = .here(.init(epoch: 1, writtenAt: host.now, validUntil: end))
         host.change { $0.jobs.close(1) }
+        host.pass(1199)
+        #expect(host.jobs.local.state?.kind == .stopping)
+        host.pass(1)
         #expect(host.jobs.local.state?.kind == .off)
     }
 
