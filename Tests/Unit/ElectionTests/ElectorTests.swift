@@ -10,20 +10,28 @@ import Testing
 /// with odd messages.
 @Suite("nodes whose replies count")
 struct ElectorTests {
-    private func stranger(_ index: UInt8) -> NodeID {
+    private func nonVoter(_ index: UInt8) -> NodeID {
         let key = PublicKey([9, index] + [UInt8](repeating: 0, count: 30)) ?? .none
         return NodeID(name: "x\(index)", key: key)
     }
 
+    /// The first half of the non-voters are observers. The others are strangers, whose replies are
+    /// dropped earlier (R27).
+    private var decree: Decree {
+        let voters = ThreeVoters.decree().state.members
+        let observers = (1...25).map { MemberEntry(id: nonVoter($0), role: .observer) }
+        return LoneHost.decree(5, leader: ThreeVoters.n1, epoch: 3, members: voters + observers)
+    }
+
     @Test("promises, acceptances, grants and refusals of non-voters are not stored (R12, R14)")
     func kept() throws {
-        var candidate = ThreeVoters.candidate()
+        var candidate = ThreeVoters.candidate(decree)
         candidate.pass(.milliseconds(50))
         let ballot = try #require(candidate.ballots.last)
         let before = candidate.replica.core.ballots
         try #require(before.count == 1)
         for index: UInt8 in 1...50 {
-            let node = stranger(index)
+            let node = nonVoter(index)
             let promise = Promise<Decree>(ballot: ballot, slot: 7, accepted: nil)
             candidate.hear(
                 .promise(PromiseReply(promise: promise, writeNumber: 1)),
@@ -63,13 +71,13 @@ struct ElectorTests {
         "a candidate ignores the canvass replies of non-voters, and their rounds (R3)"
     )
     func canvassed() {
-        var candidate = ThreeVoters.candidate { node, body in
+        var candidate = ThreeVoters.candidate(decree) { node, body in
             if case .canvass = body { return nil }
             return ThreeVoters.willing(node, body)
         }
         candidate.pass(.milliseconds(5))
         for index: UInt8 in 1...50 {
-            let node = stranger(index)
+            let node = nonVoter(index)
             let high = Ballot(round: 1 << 40, owner: node)
             let reply = CanvassReply(durableSlot: 5, promised: high, freeIn: .zero, serves: true)
             candidate.hear(.canvassReply(reply), slot: 5, from: node)
