@@ -31,6 +31,16 @@ import Testing
         #expect(heartbeatHistory.streak == 3)
     }
 
+    @Test("answers that overtake each other are a row once all have arrived")
+    func reordered() {
+        var heartbeatHistory = HeartbeatHistory()
+        let streaks = [1, 3, 2, 6, 4, 5, 200, 7, 199].map { beat in
+            heartbeatHistory.answered(UInt64(beat), gap: gap, at: at(100))
+            return heartbeatHistory.streak
+        }
+        #expect(streaks == [1, 1, 3, 1, 1, 6, 1, 1, 2])
+    }
+
     @Test("steady answers begin again after a silence, and the count in a new term")
     func silence() {
         var heartbeatHistory = HeartbeatHistory()

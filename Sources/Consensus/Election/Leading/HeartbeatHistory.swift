@@ -10,7 +10,8 @@ struct HeartbeatHistory: Hashable, Sendable {
     private var heardAt: Instant?
     /// Since when the member has answered heartbeats without interruption.
     private(set) var steadySince = Instant.zero
-    private(set) var streak = 0
+    /// One bit for each recent heartbeat that was answered. The lowest stands for `lastHeartbeat`.
+    private var answers: UInt64 = 0
     private var lastHeartbeat: UInt64 = 0
 
     /// How often the member was recently marked as down, which shows whether it is flapping.
@@ -20,10 +21,16 @@ struct HeartbeatHistory: Hashable, Sendable {
     mutating func answered(_ beat: UInt64, gap: TimeSpan, at now: Instant) {
         if answeredAt.map({ now - $0 > gap }) ?? true { steadySince = now }
         answeredAt = now
-        guard beat > lastHeartbeat else { return }
-        streak = beat == lastHeartbeat + 1 ? streak + 1 : 1
-        lastHeartbeat = beat
+        if beat > lastHeartbeat {
+            answers <<= beat - lastHeartbeat
+            lastHeartbeat = beat
+        }
+        answers |= 1 << (lastHeartbeat - beat)
     }
+
+    /// How many heartbeats in a row were answered, up to 64. The answers may arrive in any order, or
+    /// a member whose delay varies by more than a heartbeat interval would never get a vote.
+    var streak: Int { (~answers).trailingZeroBitCount }
 
     mutating func heard(at now: Instant) { heardAt = now }
 
@@ -52,7 +59,7 @@ struct HeartbeatHistory: Hashable, Sendable {
     mutating func begin() {
         answeredAt = nil
         heardAt = nil
-        streak = 0
+        answers = 0
         lastHeartbeat = 0
     }
 }
