@@ -24,6 +24,13 @@ import Testing
         #expect(stage.leader == successor)
     }
 
+    @Test("the priorities choose after a planned stop, even if the best host has crashed before")
+    func afterCrash() {
+        stopProgram(on: "n1", reason: .other("crashed"))
+        stopProgram(on: "n2")
+        #expect(stage.leader == "n1")
+    }
+
     @Test(
         "a planned stop waits for the best host to confirm the last decree",
         arguments: Array(stride(from: 10, through: 150, by: 20))
