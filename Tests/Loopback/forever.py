@@ -204,6 +204,23 @@ def crashes_reach_the_third_host() -> None:
 
 @pytest.mark.case
 @pytest.mark.slow
+def a_failback_is_no_failure() -> None:
+    """a listed program that exits when it has to let go does not make a failback count as a failure of the leader"""
+    with Cluster(PROGRAMS, election=LISTED) as cluster:
+        leader = cluster.start()
+        preferred = cluster.others(leader)[0]
+        with started(leader, "run", "--", "sh", "-c", JOB) as run:
+            assert next_line(run) == "start"
+            with forever(preferred, JOB) as waiting:
+                does(leader, "set", preferred.name, "priority=200")
+                does(leader, "set", "preempt-after=100ms")
+                assert next_line(waiting) == "start"
+                history = does(preferred, "history")
+        assert "priority" in history.splitlines()[-1] and "Program=" not in history, history
+
+
+@pytest.mark.case
+@pytest.mark.slow
 def a_failback_waits_for_the_program() -> None:
     """the preferred host gets the job only when its unlisted program runs, even if the leader's is restarted"""
     with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:

@@ -134,6 +134,24 @@ import Testing
         #expect(restart())
     }
 
+    @Test("a program that exits for a hand-over does not change the reason for it")
+    func exitsForHandover() {
+        host.change { $0.facts.election.handsOver = true }
+        host.change { $0.jobs.close(1) }
+        #expect(host.jobs.local.unreadyReason == nil)
+        // If the hand-over is called off, the program is missed.
+        host.change { $0.facts.election.handsOver = false }
+        #expect(host.jobs.local.unreadyReason?.code == .program)
+    }
+
+    @Test("a hand-over hides no failure that is reported meanwhile")
+    func failsDuringHandover() {
+        host.change { $0.facts.election.handsOver = true }
+        host.change { $0.jobs.close(1) }
+        host.state("mail", "broken", from: 2)
+        #expect(host.jobs.local.unreadyReason != nil)
+    }
+
     @Test("a planned stop does not excuse the next crash")
     func laterCrash() {
         #expect(restart())
