@@ -209,8 +209,10 @@ def a_failback_is_no_failure() -> None:
     with Cluster(PROGRAMS, election=LISTED) as cluster:
         leader = cluster.start()
         preferred = cluster.others(leader)[0]
-        with started(leader, "run", "--", "sh", "-c", JOB) as run:
-            assert next_line(run) == "start"
+        # A second holder keeps the hand-over going after the listed program has exited.
+        slow = started(leader, "run", "--as=slow", "--", "sh", "-c", f"trap 'sleep 1; exit' TERM; ({JOB}) & wait")
+        with slow as holder, started(leader, "run", "--", "sh", "-c", JOB) as run:
+            assert next_line(holder) == next_line(run) == "start"
             with forever(preferred, JOB) as waiting:
                 does(leader, "set", preferred.name, "priority=200")
                 does(leader, "set", "preempt-after=100ms")

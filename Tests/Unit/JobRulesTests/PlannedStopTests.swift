@@ -144,6 +144,14 @@ import Testing
         #expect(host.jobs.local.unreadyReason?.code == .program)
     }
 
+    @Test("the same holds for a program that exits because electd stops")
+    func exitsForStop() {
+        host.change { $0.jobs.hold(2) }
+        host.change { $0.jobs.stop() }
+        host.change { $0.jobs.close(1) }
+        #expect(host.jobs.local.unreadyReason == nil)
+    }
+
     @Test("a hand-over hides no failure that is reported meanwhile")
     func failsDuringHandover() {
         host.change { $0.facts.election.handsOver = true }
