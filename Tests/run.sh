@@ -10,6 +10,7 @@
 #
 #   BESIDE=N    how many suites of Loopback run at the same time (default: three for each processor)
 #   BUILD=DIR   run only the Swift tests, on the debug build in this directory
+#   SLOWER=N    allow each suite of Swift tests N times its usual 20 minutes
 #   SKIP=REGEX  leave out the Swift tests with such names
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -64,7 +65,7 @@ swift_tests() {
 
 swift_suites() { # FOLDER; reads the beginnings of the names of tests, each with its program
     sort -u | while read -r prefix program; do
-        echo "$1/$(basename "${prefix%.}" '[(]') timeout 20m $program --testing-library swift-testing" \
+        echo "$1/$(basename "${prefix%.}" '[(]') timeout $((20 * ${SLOWER:-1}))m $program --testing-library swift-testing" \
             "--filter ^${prefix//./[.]} ${SKIP:+--skip $SKIP} --xunit-output"
     done
 }

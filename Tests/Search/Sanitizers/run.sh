@@ -12,7 +12,8 @@ trap 'rm -rf "$known"' EXIT
 test_with() { # SANITIZER
     Packaging/build.sh ".build-$1/debug" --sanitize="$1" --build-tests
     # Sanitized daemons are so slow that suites side by side would starve each other.
-    BESIDE=1 BUILD=.build-$1 Tests/run.sh long
+    # The address sanitizer makes the long simulations take about five times as long.
+    BESIDE=1 SLOWER=5 BUILD=.build-$1 Tests/run.sh long
 }
 
 # XCTest does not free its memory. Swift 6.3 reads one byte too many where `#expect` compares an optional number.
