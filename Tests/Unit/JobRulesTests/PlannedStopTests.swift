@@ -152,7 +152,7 @@ import Testing
         #expect(host.jobs.local.unreadyReason == nil)
     }
 
-    @Test("a hand-over hides no failure that is reported meanwhile")
+    @Test("a hand-over hides no failure of another condition")
     func failsDuringHandover() {
         host.change { $0.facts.election.handsOver = true }
         host.change { $0.jobs.close(1) }
