@@ -143,7 +143,15 @@ struct MaintenanceTests {
         let isWell = [JobState.Kind.running, .none, .off].contains(kind)
         #expect(isYes(survey.mayStop("db1")) == isWell)
         #expect(isYes(survey.isBack()) == isWell)
-        #expect(isYes(survey.mayStop("db2")) && isYes(survey.mayStop("db3")))
+        #expect(isYes(survey.mayStop("db2")))
+        #expect(isYes(survey.mayStop("db3")) == (kind != .stopping))
+    }
+
+    @Test("the quorum must not depend on a leader that may be shutting down")
+    func stoppingLeader() {
+        let check = survey { $0.setJob(.stopping) }
+        #expect(check.mayStop("db3").reason.hasSuffix("shutting down; wait until that is over"))
+        #expect(isYes(check.mayStop("observer")))
     }
 
     @Test("a host is back when the leader counts it, and it is ready")
