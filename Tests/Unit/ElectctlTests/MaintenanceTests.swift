@@ -150,7 +150,8 @@ struct MaintenanceTests {
     @Test("the quorum must not depend on a leader that may be shutting down")
     func stoppingLeader() {
         let check = survey { $0.setJob(.stopping) }
-        #expect(check.mayStop("db3").reason.hasSuffix("shutting down; wait until that is over"))
+        let refusal = "the leader may be shutting down, because the job is stopping on db2"
+        #expect(check.mayStop("db3").reason.hasPrefix(refusal))
         #expect(isYes(check.mayStop("observer")))
     }
 
