@@ -59,6 +59,22 @@ import Testing
         #expect(crashes == 2)
     }
 
+    @Test("the job has reached the third host even if a failback takes it away again", .slow)
+    mutating func failbackDuringReboot_slow() {
+        let delay = SettingValue.duration(.seconds(10))
+        world.submit(.settings([.preemptAfter: delay]), to: world.leader)
+        let crashes = world.jobEscapesProbe(
+            LivenessProbe(
+                brokenHosts: [0, 1],
+                delay: .seconds(30),
+                remedy: .nothing,
+                action: .crashHost
+            )
+        )
+        #expect(world.violation == nil && !world.isJobUp(2))
+        #expect(crashes == 2 && world.startedJobs.contains { $0.host == 2 })
+    }
+
     @Test(
         "a probe that waits for over ten minutes passes for deployments, which the check reports",
         .long

@@ -119,9 +119,16 @@ extension World {
         let reboot: TimeSpan = probe.action == .crashHost ? electionBound * 2 : .zero
         let longestTurn: TimeSpan = probe.delay + Self.timeToMove + reboot
         let deadline = now + longestTurn * (allowedStops + 1)
+        let earlierStarts = startedJobs.count
         var stops = 0
         while stops <= allowedStops, now < deadline {
-            if violation != nil || healthyHosts.contains(where: isJobUp) { return stops }
+            // A failback may take the job from a healthy host again before a reboot has ended.
+            let hasVisited = startedJobs[earlierStarts...].contains {
+                healthyHosts.contains($0.host)
+            }
+            if violation != nil || hasVisited || healthyHosts.contains(where: isJobUp) {
+                return stops
+            }
             if let start = startedJobs.last, isJobUp(start.host), now >= start.moment + probe.delay
             {
                 fire(probe, on: start.host)
