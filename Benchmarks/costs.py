@@ -122,7 +122,7 @@ def measure(package, memory, span):
             machine.write(f"/etc/systemd/system/{unit}.service.d/memory.conf", f"[Service]\n{MEMORY[memory]}\n")
         machine.write("/etc/keepalived/keepalived.conf", KEEPALIVED)
     everywhere("systemctl daemon-reload; systemctl stop keepalived || true")
-    follow_readme(any_release=True)
+    follow_readme()
     everywhere("printf '[Ready]\\nUnit=systemd-journald\\n' >>/etc/electd/electd.conf; systemctl reload electd")
     if os.environ.get("KEEPALIVED"):
         everywhere("systemctl restart keepalived")
@@ -131,7 +131,7 @@ def measure(package, memory, span):
         gaps = [1000 * gap(is_cut) for _ in range(7)]
         print(f"  {name}: no answer for {statistics.median(gaps):.0f} ms ({min(gaps):.0f} to {max(gaps):.0f})")
     print(" without a job")
-    everywhere(f"systemctl disable --now {' '.join(UNITS)}")
+    everywhere(f"systemctl revert electd-leader.target; systemctl stop {' '.join(UNITS)}")
     everywhere("sed -i '/^Unit=/d' /etc/electd/electd.conf; systemctl reload electd")
     idle(span)
     print(" the daemon alone")
