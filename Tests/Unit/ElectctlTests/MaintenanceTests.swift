@@ -150,8 +150,8 @@ struct MaintenanceTests {
     @Test("the quorum must not depend on a leader that may be shutting down")
     func stoppingLeader() {
         let check = survey { $0.setJob(.stopping) }
-        let refusal = "the leader may be shutting down, because the job is stopping on db2"
-        #expect(check.mayStop("db3").reason.hasPrefix(refusal))
+        let refusal = "the quorum would need the leader, which may be shutting down: "
+        #expect(check.mayStop("db3").reason.hasPrefix(refusal + "the job is stopping on db2"))
         #expect(isYes(check.mayStop("observer")))
     }
 
