@@ -123,9 +123,9 @@ extension World {
         var stops = 0
         while stops <= allowedStops, now < deadline {
             // A failback may take the job from a healthy host again before a reboot has ended.
-            let hasVisited = startedJobs[earlierStarts...].contains {
-                healthyHosts.contains($0.host)
-            }
+            let hasVisited =
+                probe.action == .crashHost
+                && startedJobs[earlierStarts...].contains { healthyHosts.contains($0.host) }
             if violation != nil || hasVisited || healthyHosts.contains(where: isJobUp) {
                 return stops
             }
