@@ -23,5 +23,5 @@ SKIP='' ASAN_OPTIONS=detect_leaks=0:suppressions=$known/address test_with addres
 # The sanitizer does not see the lock of a `Mutex`, so it reports the closures that hold one. Their names end like this.
 echo 'race:*YTXEfU_' >"$known/thread"
 # These modules have one thread. `unwritable` limits the size of files, and the sanitizer needs large ones.
-skipped='PaxosTests|ElectionTests|ScenariosTests|SimulatorTests|ExplorerTests|ElectsimTests|unwritable'
+skipped='PaxosTests|ElectionTests|SessionTests|ScenariosTests|SimulatorTests|ExplorerTests|ElectsimTests|unwritable'
 SKIP=$skipped TSAN_OPTIONS=suppressions=$known/thread test_with thread
