@@ -16,16 +16,7 @@ private struct TwoSites {
     var moves: UInt64 { (world.history.newest?.epoch ?? 0) - firstEpoch }
 
     init(usesUnits: Bool, moveAfter: TimeSpan = .seconds(30)) throws {
-        let plans = (UInt64(1)...2_000).lazy.map {
-            Plan(
-                seed: $0,
-                founderCount: 3,
-                profile: .jobs,
-                only: FaultSelection([]),
-                faultDuration: .milliseconds(86_400_000)
-            )
-        }
-        let plain: Plan? = plans.first {
+        let plain = Plan.faultless {
             $0.jobFeatures == [.program, .createdSettings] && !Installation($0).mayLackJob
                 && $0.founderEntries.allSatisfy(\.mayLead) && !$0.has(.ripple)
         }

@@ -11,17 +11,8 @@ import Testing
     private var world: World
 
     init() throws {
-        let plans = (UInt64(1)...2_000).lazy.map {
-            Plan(
-                seed: $0,
-                founderCount: 3,
-                profile: .jobs,
-                only: FaultSelection([]),
-                faultDuration: .milliseconds(86_400_000)
-            )
-        }
         // A long lease saves most of the heartbeats.
-        let plan: Plan? = plans.first {
+        let plan = Plan.faultless {
             $0.jobFeatures == [.program] && $0.settings.lease == .seconds(10)
                 && $0.founderEntries.allSatisfy(\.mayLead) && JobSetup($0).ready.checks.isEmpty
         }

@@ -13,16 +13,7 @@ import Testing
     private var world: World
 
     init() throws {
-        let plans = (UInt64(1)...5_000).lazy.map {
-            Plan(
-                seed: $0,
-                founderCount: 3,
-                profile: .jobs,
-                only: FaultSelection([]),
-                faultDuration: .milliseconds(86_400_000)
-            )
-        }
-        let plan: Plan? = plans.first { plan in
+        let plan = Plan.faultless { plan in
             guard plan.jobFeatures == [.differentUnits], plan.settings.lease <= .seconds(2),
                 plan.founderEntries.allSatisfy(\.mayLead)
             else { return false }
