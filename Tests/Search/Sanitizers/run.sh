@@ -22,6 +22,9 @@ SKIP='' ASAN_OPTIONS=detect_leaks=0:suppressions=$known/address test_with addres
 
 # The sanitizer does not see the lock of a `Mutex`, so it reports the closures that hold one. Their names end like this.
 echo 'race:*YTXEfU_' >"$known/thread"
+# `SystemRandomNumberGenerator` has no size, so the generators of all threads can have one address. `SGRz` is in the name
+# of each function that takes any generator.
+echo 'race:*SGRz*' >>"$known/thread"
 # These modules have one thread. `unwritable` limits the size of files, and the sanitizer needs large ones.
 skipped='PaxosTests|ElectionTests|SessionTests|ScenariosTests|SimulatorTests|ExplorerTests|ElectsimTests|unwritable'
 SKIP=$skipped TSAN_OPTIONS=suppressions=$known/thread test_with thread
