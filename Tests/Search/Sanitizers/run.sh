@@ -24,7 +24,7 @@ SKIP='' ASAN_OPTIONS=detect_leaks=0:suppressions=$known/address test_with addres
 echo 'race:*YTXEfU_' >"$known/thread"
 # `SystemRandomNumberGenerator` has no size, so the generators of all threads can have one address. `SGRz` is in the name
 # of each function that takes any generator.
-echo 'race:*SGRz*' >>"$known/thread"
+echo 'race_top:*SGRz*' >>"$known/thread"
 # These modules have one thread. `unwritable` limits the size of files, and the sanitizer needs large ones.
 skipped='PaxosTests|ElectionTests|SessionTests|ScenariosTests|SimulatorTests|ExplorerTests|ElectsimTests|unwritable'
 SKIP=$skipped TSAN_OPTIONS=suppressions=$known/thread test_with thread
