@@ -26,7 +26,7 @@ shift
 # Stands in for the daemon of a release that is too old.
 OLD_DAEMON = """#include <stdio.h>
 #include <unistd.h>
-int main(int count, char **words) { return count > 1 ? puts("0.9.2") < 0 : pause(); }
+int main(int count, char **words) { return count > 1 ? puts("0.9.3") < 0 : pause(); }
 """
 HELPER_LINK = "/etc/systemd/system/multi-user.target.wants/electd-switch.service"
 NEEDRESTART = "/etc/needrestart/conf.d/electd.conf"
@@ -339,7 +339,7 @@ def harmful_upgrade_is_refused():
         daemon.unlink()
         subprocess.run(["cc", "-xc", "-o", daemon, "-"], input=OLD_DAEMON, text=True, check=True)
         does(machine, "systemd-run --unit=old --service-type=exec /usr/sbin/electd")
-        refuses(machine, upgrade, "cannot replace release 0.9.2 while it runs")
+        refuses(machine, upgrade, "cannot replace release 0.9.3 while it runs")
         does(machine, "systemctl stop old")
         machine.write(drop_in, "[Service]\r\nExecStart=\r\nExecStart=/usr/sbin/electd-switch \\\r\n  --target a.target")
         refuses(machine, upgrade, f"that option is used in {drop_in}")
@@ -365,4 +365,4 @@ def refuses_containers(machine, upgrade):
 def refuses(machine, upgrade, reason):
     done = machine.run("sh", "-ec", f"cd /root; {upgrade}")
     assert done.returncode != 0 and reason in done.stdout + done.stderr, done
-    assert does(machine, "electd --version").stdout == "0.9.2\n", "the daemon was replaced"
+    assert does(machine, "electd --version").stdout == "0.9.3\n", "the daemon was replaced"

@@ -127,8 +127,6 @@ def upgraded_from_the_previous_release():
     """the job keeps running during an upgrade from the previous release, which leaves no dead link"""
     leader = install_previous_release()
     for machine in fleet.machines:
-        # COMPAT(0.9.3): the upgrade must remove the link of this unit.
-        machine.run("systemctl", "enable", "--now", "electd-switch-root.socket", check=True)
         machine.run("rm", "-rf", ticks.LOG)
         machine.write(ticks.PROGRAM, ticks.SCRIPT)
         machine.write(UNIT, ticks.unit("ticking", WANTED, more="PartOf=electd-leader.target"))
@@ -142,7 +140,6 @@ def upgraded_from_the_previous_release():
             assert fleet.agreed() is leader and page(leader).epoch == epoch, "the leader has changed"
             runs_on(leader)
             assert not machine.run("find", "/etc/systemd/system", "-xtype", "l", "-name", "electd*").stdout
-            assert not machine.is_active("electd-switch-root.socket")
         assert len(ticks.runs([leader])) == 1, "the job was stopped or started again"
         for heir in (*fleet.others(leader), leader):
             fleet.transfer(heir)
@@ -225,7 +222,10 @@ def test_upgraded_and_downgraded_again():
 
     def install(machine, file, line):
         shutil.copy(file, machine.root / "root/wanted.deb")
-        printed(machine, line, "--yes /root/wanted.deb")
+        # Both packages have the same version until the next release gets its number.
+        printed(machine, line, "--yes --reinstall /root/wanted.deb")
+        daemon = "dpkg-deb --fsys-tarfile /root/wanted.deb | tar -xO ./usr/sbin/electd"
+        machine.run("sh", "-c", f"{daemon} | cmp - /usr/sbin/electd", check=True)
 
     leader = install_previous_release()
     machines = [*fleet.others(leader), leader]

@@ -6,7 +6,7 @@ extension Instance {
     /// What to add to a refusal whose command would address another cluster on this host.
     ///
     /// The leader words a refusal for its own instance. This host may have the same cluster under
-    /// another name, as a witness for several clusters does, and a leader of 0.9.3 names no instance.
+    /// another name, as a witness for several clusters does.
     func remark(onRefusal reason: String) -> String {
         let start = "'electctl "
         let option = "--instance "
