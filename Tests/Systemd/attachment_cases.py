@@ -6,7 +6,6 @@ import time
 
 import pytest
 
-from harness.paths import ROOT
 from harness.systemd.daemon import electctl
 from harness.systemd.fleet import everywhere, fleet, page, status
 from harness.systemd.jobs import runs_on
@@ -73,27 +72,6 @@ def container_behind_a_specifier_is_refused() -> None:
         edit(leader, template, "[Service]\nExecStart=\nExecStart=sleep infinity\n")
     for unit in units:
         eventually(f"{unit} starts", lambda unit=unit: leader.is_active(unit))
-
-
-@pytest.mark.case
-def installers_refuse_the_same_units() -> None:
-    """an upgrade stops at exactly the units that the new release would refuse, unless they are refused already"""
-    machine = fleet.others(fleet.ready())[0]
-    table = (ROOT / "Tests/Systemd/containers.txt").read_text()
-    rows = {f"row{n}@.service": row for n, row in enumerate(re.findall(r"(?m)^(refused|started) (.*)", table))}
-    for unit, (_, command) in rows.items():
-        text = f"[Service]\nType=oneshot\nExecStart={command}\n[Install]\nWantedBy={TARGET}\n"
-        machine.write(f"{UNITS}/{unit}", text)
-    machine.run("systemctl", "daemon-reload", check=True)
-    fleet.install(machine)
-    # This is what the generator of 0.9.3 leaves.
-    everywhere("rm /run/systemd/generator/*.d/zz-electd-refused.conf", [machine])
-    machine.write("/root/check-upgrade.sh", (ROOT / "Packaging/check-upgrade.sh").read_text())
-    for command in ("sh /root/check-upgrade.sh", "dpkg --install /root/new.deb"):
-        done = machine.run("sh", "-c", command)
-        named = set(re.findall(r"row\d+@\.service", done.stderr))
-        wrong = [row for unit, row in rows.items() if (unit in named) != (row[0] == "refused")]
-        assert done.returncode == 1 and not wrong, (wrong, done)
 
 
 @pytest.mark.case

@@ -28,7 +28,6 @@ OLD_DAEMON = """#include <stdio.h>
 #include <unistd.h>
 int main(int count, char **words) { return count > 1 ? puts("0.9.3") < 0 : pause(); }
 """
-HELPER_LINK = "/etc/systemd/system/multi-user.target.wants/electd-switch.service"
 NEEDRESTART = "/etc/needrestart/conf.d/electd.conf"
 # For each kind of installation: its file in dist/, and the commands that install and remove it.
 KINDS = {
@@ -197,22 +196,6 @@ def helpers_are_masked_in_advance(kind):
     eventually("only the daemon runs", lambda: own_processes(machine) == [("electd", "electd")])
 
 
-@pytest.mark.case
-@pytest.mark.machines("bare")
-@pytest.mark.parametrize("kind", ["tar", "rpm"])
-def upgrade_ties_the_helper(kind):
-    """an upgrade moves to electd.service a link that starts the helper at boot, even beside a mask"""
-    machine = fleet.machines[0]
-    copy_files(machine, kind)
-    install_from(machine, kind)
-    for more in (":", "systemctl mask electd-switch electd-guard"):
-        does(machine, f"systemctl add-wants multi-user.target electd-switch.service; test -L {HELPER_LINK}; {more}")
-        does(machine, KINDS[kind][1].replace("--install", "--reinstall"))
-        assert not machine.file(HELPER_LINK).is_symlink()
-        assert machine.file(HELPER_LINK.replace("multi-user.target", "electd.service")).is_symlink()
-    check_complete(machine)
-
-
 def replace_package(leader, kind):
     """Removes the Debian package from the leader, installs electd in another way, and moves the job back there."""
     does(leader, "apt-get remove --yes electd")
@@ -329,8 +312,7 @@ def presets_disable_no_member():
 @pytest.mark.ci
 @pytest.mark.machines("bare")
 def harmful_upgrade_is_refused():
-    """each installer refuses beside a running daemon that is too old, --target or a container, and else goes on"""
-    drop_in = "/etc/systemd/system/electd-switch.service.d/own.conf"
+    """each installer refuses beside a running daemon that is too old, and goes on once it has stopped"""
     for machine, kind in zip(fleet.machines, KINDS, strict=True):
         copy_files(machine, kind)
         install_from(machine, kind)
@@ -341,25 +323,8 @@ def harmful_upgrade_is_refused():
         does(machine, "systemd-run --unit=old --service-type=exec /usr/sbin/electd")
         refuses(machine, upgrade, "cannot replace release 0.9.3 while it runs")
         does(machine, "systemctl stop old")
-        machine.write(drop_in, "[Service]\r\nExecStart=\r\nExecStart=/usr/sbin/electd-switch \\\r\n  --target a.target")
-        refuses(machine, upgrade, f"that option is used in {drop_in}")
-        machine.write(drop_in, "[Service]\nEnvironment=OPTIONS=--target=a.target\n")
-        refuses(machine, upgrade, f"that option is used in {drop_in}")
-        machine.write(drop_in, "[Service]\nExecStart=\nExecStart=electd-switch \\\n# --target a.target\n\n")
-        refuses_containers(machine, upgrade)
-        machine.write("/etc/systemd/system/ship.service", "[Service]\nExecStart=ship electd-switch --target logs\n")
         does(machine, upgrade)
         assert does(machine, "electd --version").stdout == does(machine, "electctl --version").stdout
-
-
-def refuses_containers(machine, upgrade):
-    """The previous release has given these units no gate, so the installer must find them by their names."""
-    names = "/etc/systemd/system/electd-leader.target.d/names.conf"
-    for unit in ("app", "host@", "other"):
-        machine.write(f"/etc/systemd/system/{unit}.service", "[Service]\nExecStart=/usr/bin/docker run app\n")
-    machine.write(names, "[Unit]\r\nWants=app \\ \r\n host@%H # not other\r\n")
-    refuses(machine, upgrade, f"would not start these leader units: app.service host@{machine.name}.service.")
-    machine.file(names).unlink()
 
 
 def refuses(machine, upgrade, reason):

@@ -30,8 +30,6 @@ package enum EscapingCommand {
     /// Whether the command calls a subcommand of an engine that starts a container outside the unit.
     /// A wrong refusal keeps a safe job down, so whatever is not understood is uncertain.
     ///
-    /// COMPAT(0.9.3): Packaging/check-upgrade.sh has these rules too, and one table tests both.
-    ///
     /// - Parameter command: The program and its arguments.
     package static func isCertain(_ command: [String]) -> Bool {
         // A variable may hold the option that keeps Podman's container in the unit.
