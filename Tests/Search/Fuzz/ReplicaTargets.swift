@@ -263,7 +263,7 @@ extension FuzzTarget {
                     (try? Message.decode(reply.encoded, digest: ToyDigest.self)) == arrival,
                     "\(reply)"
                 )
-            case .unusablePatch, .unknownKind, .outdatedSender: break
+            case .unusablePatch, .unknownKind: break
             }
         }
     )

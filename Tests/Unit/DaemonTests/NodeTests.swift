@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Control
-import Election
 import FakeElectd
 import ForkIsolation
 import Glibc
@@ -15,6 +14,7 @@ import SystemPackage
 import Testing
 
 @testable import Daemon
+@testable import Election
 
 /// A host that is a cluster by itself, with a disk that the test controls.
 final class NodeUnderTest {
@@ -153,6 +153,14 @@ struct NodeTests {
         #expect(try host.page().answer == .leader)
         #expect(try host.page().epoch == 1)
         #expect(host.node.lifetime.exit == nil)
+    }
+
+    @Test("a Hello names the release")
+    func release() throws {
+        let host = try NodeUnderTest()
+        while host.node.leader(at: .now()).role != .leader { try host.turn() }
+        let hello = host.node.replica.inspect { $0.hello(to: host.node.me) }
+        #expect(hello.release == Release.version)
     }
 
     @Test("the lease is renewed while the disk hangs, because heartbeats write nothing")

@@ -129,31 +129,6 @@ struct StatusReportTests {
         #expect(leader.validUntil == 0)
     }
 
-    @Test("a voter with an old release is named with or without a quorum, and no network is blamed")
-    mutating func oldRelease() {
-        for (standing, reachable) in [(Standing.unsure, 1), (.leader, 2)] {
-            var facts = report.facts(
-                answer(standing, decree),
-                view(decree, reachable: reachable),
-                at: .zero
-            )
-            facts.withOldRelease = decree.state.members.map(\.id).filter { $0.name == "db3" }
-            let problems = Status(facts, at: .zero).diagnosis?.problems.map(\.text) ?? []
-            #expect(
-                problems.contains { $0.contains("db3 last ran release 0.3.0 or older") },
-                "\(problems)"
-            )
-            #expect(!problems.contains { $0.contains("network") })
-        }
-    }
-
-    @Test("an old release is not blamed for a quorum that its upgrade would not restore")
-    mutating func oldReleaseIsNotTheCause() {
-        var facts = report.facts(answer(.unsure, decree), view(decree, reachable: 0), at: .zero)
-        facts.withOldRelease = [Samples.db3]
-        #expect(Status(facts, at: .zero).text.contains("db3 does not answer"))
-    }
-
     @Test("the reason for having no leader is a word and a sentence")
     mutating func reasons() {
         let founding = report.status(

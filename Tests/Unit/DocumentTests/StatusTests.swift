@@ -70,7 +70,6 @@ struct StatusTests {
         status.unready = ["db3"]
         status.unreadyReasons = ["a check"]
         status.unreadyCauses = [UnreadyCause(.other("a check"))]
-        status.withOldRelease = ["db3"]
         status.readyAt = 1
         status.readyCommand = "systemctl restart electd.service"
         status.job = job

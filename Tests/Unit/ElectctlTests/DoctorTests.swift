@@ -319,14 +319,13 @@ struct DoctorTests {
     @Test(
         "a firewall or the MTU is blamed only if packet loss cannot explain the silence",
         arguments: [
-            (0, 50, Release.version, ["way-parted", "way-narrow"]),
-            (50, 50, Release.version, ["way-parted", "way-narrow", "way-lossy"]),
-            (50, 50, "0.7.0", ["way-narrow", "way-lossy"]),
-            (50, 6, Release.version, ["way-lossy"]),
-            (90, 50, Release.version, ["way-lossy"]),
+            (0, 50, ["way-parted", "way-narrow"]),
+            (50, 50, ["way-parted", "way-narrow", "way-lossy"]),
+            (50, 6, ["way-lossy"]),
+            (90, 50, ["way-lossy"]),
         ]
     )
-    func silenceAndLoss(percent: Int, probes: Int, release: String, expected: [String]) {
+    func silenceAndLoss(percent: Int, probes: Int, expected: [String]) {
         var path = MeasuredAddress(
             address: "10.0.0.2:7377",
             answers: true,
@@ -336,7 +335,6 @@ struct DoctorTests {
         path.probes = probes
         path.lossPercent = percent
         var lossy = host("db2", to: "db1")
-        lossy.release = release
         lossy.addresses = [path]
         let all = ways(host("db1", to: "db2", "db3"), lossy, host("db3", to: "db1", "db2"))
         #expect(all.examined().findings.map(\.code) == expected)

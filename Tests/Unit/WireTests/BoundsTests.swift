@@ -98,8 +98,9 @@ import Wire
     )
     func outdated(sample: MessageSample) throws {
         let row = Row(sample.message.encoded)
-        for bytes in [row.removing(4)] + [7, 11, 13, 14].map({ row.replacing(4, [$0]) }) {
-            #expect(try Message.decode(bytes, digest: ToyDigest.self) == .outdatedSender)
+        expect(row.removing(4), is: .fields(.missing(tag: 4)))
+        for abilities: UInt8 in [7, 11, 13, 14] {
+            expect(row.replacing(4, [abilities]), is: .fields(.value(tag: 4)))
         }
         let later = try Message.decode(row.replacing(4, [255]), digest: ToyDigest.self)
         #expect(later == .message(sample.message))

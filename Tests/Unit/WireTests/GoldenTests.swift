@@ -35,7 +35,7 @@ import Wire
                 let bytes = try #require(try file.bytes(), "\(file.path)")
                 #expect(bytes[0] == version, "\(file.path)")
                 switch try Message.decode(bytes, digest: ToyDigest.self) {
-                case .unknownKind, .outdatedSender: Issue.record("\(file.path) is ignored")
+                case .unknownKind: Issue.record("\(file.path) is ignored")
                 default: break
                 }
                 kinds.insert(bytes[1])

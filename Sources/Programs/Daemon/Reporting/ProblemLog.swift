@@ -55,7 +55,7 @@ struct ProblemLog {
         // These are either routine, or have an event of their own.
         case .noLeader, .jobStarting, .jobStopping, .voterDown, .paused, .notReady,
             .jobNotInstalled, .noFailover, .runtimeUnwritable, .moveDelayed, .observerCutOff,
-            .countsAsDown, .nameConflict, .oldRelease, nil:
+            .countsAsDown, .nameConflict, nil:
             nil
         }
     }

@@ -32,7 +32,6 @@ extension Node: ControlHost {
         facts.leaderChange = reporter.history.leaderChange
         facts.withoutNewKey = withoutNewKey(at: now)
         facts.withOtherKey = network.membersWithOtherKey(at: now)
-        facts.withOldRelease = mistakes.withOldRelease
         for host in view.namesakes {
             facts.namesakeAddresses[host.id] = network.sessions.endpoints(of: host.id.key).last
         }

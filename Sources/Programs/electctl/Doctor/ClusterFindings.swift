@@ -16,7 +16,7 @@ extension Problem {
     /// The `group` under which this problem appears in the doctor's JSON output.
     var group: String {
         switch kind {
-        case nil, .nameConflict, .oldRelease: "leader"
+        case nil, .nameConflict: "leader"
         case .noQuorum, .observerCutOff, .countsAsDown: "ways"
         case .lockHolderGone: "locks"
         case .stateUnwritable: "files"

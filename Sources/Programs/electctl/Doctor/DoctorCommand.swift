@@ -193,7 +193,7 @@ extension DoctorReport {
         // The diagnosis explains why these hosts do not answer, and the network is not to blame.
         let explained =
             snapshot.status.applicants + snapshot.status.withoutState
-            + snapshot.status.inOtherCluster + snapshot.status.withOldRelease
+            + snapshot.status.inOtherCluster
         var hosts = snapshot.hosts.filter { !explained.contains($0.name) }
         // The decree numbers of two clusters cannot be compared.
         if !snapshot.status.inOtherCluster.isEmpty {

@@ -194,11 +194,9 @@ extension Setup {
 extension MeasuredHost {
     /// Whether the path to this member loses so many packets that a whole series of probes may go
     /// unanswered by chance. Such a silence says nothing about a firewall or the MTU.
-    ///
-    /// - Parameter probes: the length of that series; by default, as many as this host has sent.
-    fileprivate func lossExplainsSilence(after probes: Int? = nil) -> Bool {
+    fileprivate func lossExplainsSilence() -> Bool {
         (addresses ?? []).contains { path in
-            pow(Double(path.lossPercent ?? 0) / 100, Double(probes ?? path.probes ?? 1)) > 1e-6
+            pow(Double(path.lossPercent ?? 0) / 100, Double(path.probes ?? 1)) > 1e-6
         }
     }
 }
@@ -240,11 +238,9 @@ struct PathSnapshot {
             return !(isAlive && answering.contains { $0.lossExplainsSilence() })
         }
         var findings = explainUnreachable(silent)
+        let clear = answering.filter { !$0.lossExplainsSilence() }.map(\.name)
         for host in answering where host.name != selfName {
             let reached = host.ways.map(\.to) + [host.name]
-            // A member of another release may have sent only a few probes.
-            let probes: Int? = host.release == Release.version ? nil : 3
-            let clear = answering.filter { !$0.lossExplainsSilence(after: probes) }.map(\.name)
             for other in clear where clear.contains(host.name) && !reached.contains(other) {
                 findings.addFault(
                     "way-parted",

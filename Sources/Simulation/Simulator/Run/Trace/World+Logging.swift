@@ -81,7 +81,7 @@ extension DecodedMessage {
         switch self {
         case .message(let message): "\(message)"
         case .unusablePatch(let patch): "an unusable patch against slot \(patch.base)"
-        case .probe, .probeReply, .unknownKind, .outdatedSender: "no message"
+        case .probe, .probeReply, .unknownKind: "no message"
         }
     }
 
