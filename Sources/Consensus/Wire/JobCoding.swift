@@ -25,7 +25,8 @@ extension FieldReader {
 }
 
 private enum JobTag {
-    static let state: UInt8 = 1, since: UInt8 = 2, unit: UInt8 = 3, reason: UInt8 = 4
+    // COMPAT(0.10.0): 4 must stay unused, because that release sends the reason's text in it.
+    static let state: UInt8 = 1, since: UInt8 = 2, unit: UInt8 = 3
     static let movesAt: UInt8 = 5, run: UInt8 = 6
     static let cause: UInt8 = 7, remark: UInt8 = 8, program: UInt8 = 9, aborted: UInt8 = 10
     static let sharedUnit: UInt8 = 11, chains: UInt8 = 12
@@ -45,9 +46,8 @@ extension JobReason {
         row.put(JobTag.chains, sharedUnit.chains)
     }
 
-    /// Nil if the row gives no cause.
-    fileprivate init?(from row: inout FieldReader) throws(FieldError) {
-        guard let code = try row.optional(JobTag.cause)?.jobText() else { return nil }
+    fileprivate init(from row: inout FieldReader) throws(FieldError) {
+        let code = try row.optional(JobTag.cause)?.jobText() ?? ""
         let remark = try row.optional(JobTag.remark)?.jobText() ?? ""
         let programs = try row.list(JobTag.program, atMost: Cause.programLimit, Field.jobText)
         self.init(Cause(code: code, programs: programs, text: remark))
@@ -69,9 +69,6 @@ extension JobState {
         row.put(JobTag.state, kind.rawValue)
         row.put(JobTag.since, since)
         if !unit.isEmpty { row.put(JobTag.unit, unit) }
-        // COMPAT(0.9.3): that release reads the reason only from this text.
-        let text = reason.text
-        if !text.isEmpty { row.put(JobTag.reason, text) }
         if let movesAt { row.put(JobTag.movesAt, movesAt) }
         for run in runs.prefix(Self.runLimit) {
             row.put(JobTag.run, Inventory.Item(run.name, time: run.id).encode)
@@ -85,11 +82,9 @@ extension JobState {
         let name = try row.optional(JobTag.state)?.text(atMost: Self.textLimit)
         let since = try row.required(JobTag.since).instant()
         let unit = try row.optional(JobTag.unit)?.jobText() ?? ""
-        // COMPAT(0.9.3): that release sends the reason only as this text.
-        let text = try row.optional(JobTag.reason)?.jobText() ?? ""
         let movesAt = try row.optional(JobTag.movesAt)?.instant()
         let items = try row.rows(JobTag.run, atMost: Self.runLimit, Inventory.Item.init)
-        let reason = try JobReason(from: &row) ?? JobReason(text: text)
+        let reason = try JobReason(from: &row)
         self.init(name.flatMap(Kind.init) ?? .unknown, unit: unit, reason: reason, movesAt: movesAt)
         self.since = since
         runs = items.map { ScheduledRun(name: $0.name, id: $0.time) }

@@ -38,7 +38,7 @@ struct JobTests {
 
     @Test("the first lines say where the job has failed, why, and what happens next")
     func failure() {
-        var job = JobState(.failed, unit: "app.service", reason: JobReason(text: "signal"))
+        var job = JobState(.failed, unit: "app.service", reason: JobReason(.other("signal")))
         func failed(_ next: String) -> String {
             "app.service failed on db2 12s ago (signal); \(next); see 'journalctl -u app.service' on db2"
         }
@@ -232,7 +232,7 @@ struct JobTests {
 
     @Test("the JSON keeps every field, and a time before the boot")
     func json() throws {
-        var job = JobState(.failed, unit: "a", reason: JobReason(text: "b"), movesAt: now)
+        var job = JobState(.failed, unit: "a", reason: JobReason(.other("b")), movesAt: now)
         job.since = Instant(nanoseconds: -5)
         var status = status(job, outlook: .moves) { $0.withoutJob = ["db3"] }
         status.missingUnits = [MissingUnit(unit: "a", hosts: ["db3"])]

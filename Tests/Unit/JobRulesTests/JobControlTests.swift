@@ -57,7 +57,7 @@ import Testing
         )
         #expect(
             host.jobs.local.state
-                == JobState(.stopping, reason: JobReason(text: "hand-over; \(waiting)"))
+                == JobState(.stopping, reason: JobReason(.other("hand-over; \(waiting)")))
         )
         #expect(host.change { $0.jobs.close(9) } == [.ask(.update(host.jobs.local))])
         #expect(host.change { $0.facts.program = { _ in "looked up again" } } == [])

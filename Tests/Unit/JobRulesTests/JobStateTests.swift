@@ -29,13 +29,13 @@ import Testing
         #expect(state(open("running a", "idle b")) == JobState(.running))
         #expect(
             state(open("running a no-process"))
-                == JobState(.running, reason: JobReason(text: "a has left no process"))
+                == JobState(.running, reason: JobReason(.other("a has left no process")))
         )
         #expect(state(open(starts)) == JobState(.starting, unit: "a"))
         #expect(state(open(starts, stopped)) == JobState(.stopped, unit: "b"))
         #expect(
             state(open(starts, stopped, "missing c restarting signal"))
-                == JobState(.failed, unit: "c", reason: JobReason(text: "restarting: signal"))
+                == JobState(.failed, unit: "c", reason: JobReason(.other("restarting: signal")))
         )
     }
 
@@ -62,12 +62,13 @@ import Testing
         func aborted(_ line: String) -> JobState {
             state(open(line)) { $0.abortedHandover = "why" }
         }
-        let note = "a hand-over was aborted: why"
-        #expect(aborted("running a") == JobState(.running, reason: JobReason(text: note)))
+        var note = JobReason()
+        note.abortedHandover = "why"
+        #expect(aborted("running a") == JobState(.running, reason: note))
+        #expect(aborted("starting a") == JobState(.starting, unit: "a", reason: note))
         #expect(
-            aborted("starting a") == JobState(.starting, unit: "a", reason: JobReason(text: note))
+            aborted("missing a failed signal").reason.text == "signal; a hand-over was aborted: why"
         )
-        #expect(aborted("missing a failed signal").reason.text == "signal; \(note)")
         #expect(aborted("stuck a").reason.cause == .cannotEnd)
     }
 
@@ -84,7 +85,7 @@ import Testing
         let report = UnitReport(seen.targetLine + seen.states).text
         #expect(
             state(report)
-                == JobState(.stopped, unit: "a.service", reason: JobReason(text: "masked"))
+                == JobState(.stopped, unit: "a.service", reason: JobReason(.masked))
         )
         seen.units = [:]
         seen.set = UnitSet([Side.leader.target: target, "a.service": masked, "b.service": masked])
@@ -122,7 +123,7 @@ import Testing
         #expect(state(open(line, "failing a 5 0", "starting b")).kind == .starting)
         #expect(
             state(open(line, "failing a 5 0"))
-                == JobState(.failed, unit: "a", reason: JobReason(text: "not-started"))
+                == JobState(.failed, unit: "a", reason: JobReason(.other("not-started")))
         )
     }
 
@@ -131,7 +132,7 @@ import Testing
         let ending = "target t ending\nstopping address is active\nstopping a is deactivating"
         #expect(
             state(ending) { $0.isOff = true }
-                == JobState(.stopping, unit: "a", reason: JobReason(text: "jobs=off"))
+                == JobState(.stopping, unit: "a", reason: JobReason(.other("jobs=off")))
         )
         #expect(state(ending) == JobState(.stopping, unit: "a"))
         #expect(state(ending + "\nstuck a waits").kind == .failed)
@@ -178,7 +179,7 @@ import Testing
 
     @Test("a long text is cut between two characters")
     func longText() {
-        let state = JobState(.failed, reason: JobReason(text: String(repeating: "ä", count: 200)))
+        let state = JobState(.failed, reason: JobReason(.other(String(repeating: "ä", count: 200))))
         #expect(state.reason.text == String(repeating: "ä", count: 127))
     }
 }

@@ -96,7 +96,7 @@ struct OutageTests {
         }
         #expect(
             state(report)
-                == JobState(.failed, unit: socket.text, reason: JobReason(text: "not-listening"))
+                == JobState(.failed, unit: socket.text, reason: JobReason(.notListening))
         )
         #expect(state(report, crash).unit == job.text)
         #expect(actions(.listening, on: ["b"]) == [], "its service remains after its exit")

@@ -116,10 +116,9 @@ import Wire
             guard case .heartbeat(let heartbeat) = try body(bytes) else { return nil }
             return heartbeat.hints.job?.reason
         }
+        // COMPAT(0.10.0): that release also sends the text in field 4.
         #expect(try reason([(4, "masked"), (7, "frozen"), (8, "reworded")]) == JobReason(.frozen))
         #expect(try reason([(7, "too-hot"), (8, "it is hot")]) == JobReason(.other("it is hot")))
-        // COMPAT(0.9.3): that release sends only the text.
-        #expect(try reason([(4, "masked")]) == JobReason(.masked))
     }
 
     @Test("the longest inventory fits into a message, and a longer one is refused")

@@ -522,7 +522,7 @@ struct MessageSample: CustomTestStringConvertible {
                         job: JobState(
                             .failed,
                             unit: "app.service",
-                            reason: JobReason(text: "signal"),
+                            reason: JobReason(.other("signal")),
                             movesAt: sentAt + .seconds(18)
                         )
                     )

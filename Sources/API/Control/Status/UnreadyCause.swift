@@ -32,14 +32,4 @@ extension UnreadyCause {
     package init(_ reason: UnreadyReason) {
         self.init(code: reason.code.rawValue, text: reason.text)
     }
-
-    /// COMPAT(0.9.3): that release gives only the text, whose wording is known.
-    init(withoutCode text: String) {
-        let starts: [(String, UnreadyReason.Code)] = [
-            ("Unit=", .unit), ("Link=", .link), ("Command=", .command), ("Program=", .program),
-            ("it has just recovered", .recovering),
-        ]
-        let kind: UnreadyReason.Code = starts.first { text.hasPrefix($0.0) }?.1 ?? .other
-        self.init(code: kind.rawValue, text: text)
-    }
 }
