@@ -22,8 +22,8 @@ extension HostReport {
             && wanted.contains { units.contains($0) && !other.units.contains($0) }
     }
 
-    /// Whether one of these permanent programs is known not to be waiting on the host.
+    /// Whether one of these permanent programs is not waiting on the host.
     func lacksAny(of names: [String]) -> Bool {
-        areProgramsKnown && !names.allSatisfy { name in programs.contains { $0.name == name } }
+        !names.allSatisfy { name in programs.contains { $0.name == name } }
     }
 }

@@ -37,7 +37,6 @@ import Testing
         }
         #expect(due.move == nil && due.delay == .missingUnit)
         #expect(due.with { $0.b.programs.append(Inventory.Item("app")) }.move == "b priority")
-        #expect(due.with { $0.b.areProgramsKnown = false }.move == "b priority")
     }
 
     @Test("a host on which the program has crashed before comes last, but is not excluded")
