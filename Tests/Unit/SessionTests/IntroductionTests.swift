@@ -24,6 +24,13 @@ struct IntroductionTests {
         }
     }
 
+    @Test("only the flag 2 announces a newer key", arguments: [UInt8](0...3))
+    func newerKey(flags: UInt8) {
+        var bytes = Introduction(name: "db1", versions: SessionNetwork.versions).bytes
+        bytes[Offset.keyFlags] = flags
+        #expect(Introduction(bytes: bytes)?.hasNewerKey == (flags >= 2))
+    }
+
     @Test("an introduction with an invalid length, name or range of versions is rejected")
     func badIntroduction() {
         let good = Introduction(name: "db1", versions: SessionNetwork.versions).bytes
