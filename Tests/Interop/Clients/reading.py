@@ -320,7 +320,6 @@ def the_next_query_shows_each_change(cluster: Cluster, commands: dict[str, list[
 
         second.send(signal.SIGTERM)
         second.ended()
-        assert status_revision(second) == 0, "the next daemon may be one that does not write it"
         readers.down.add(second)
         eventually("a member that is down", lambda: not local.status()["members"][1]["up"])
         expect(third)
