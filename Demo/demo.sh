@@ -53,6 +53,10 @@ eventually() { # COMMAND...
     fail "'$*' has not succeeded within 30 s"
 }
 
+is_up() { # HOST
+    electctl members --up --socket "$1/electd.sock" 2>/dev/null | grep -x "$1" >/dev/null
+}
+
 # Prints the job's next line. Any other line than the expected one, such as a second start, is a failure.
 job_says() { # LINE
     local line
@@ -88,7 +92,7 @@ explain "A fourth host joins, and leaves again."
 on db1 "electctl token --config db1/electd.conf >token" ""
 on db4 "electctl join --config db4/electd.conf <token" "*db4 is prepared*"
 in_background db4 "electd --config db4/electd.conf"
-eventually grep -qs '^db4 up' db4/members
+eventually is_up db4
 on db1 "electctl members --up | xargs" "db1 db2 db3 db4"
 on db4 "electctl leave --config db4/electd.conf --yes" "*in no cluster*"
 on db1 "electctl members --up | xargs" "db1 db2 db3"

@@ -10,7 +10,7 @@ import time
 
 import pytest
 
-from harness.hosts import EXPIRING_LEASE, LONG_LEASE, Cluster
+from harness.hosts import EXPIRING_LEASE, Cluster
 from harness.paths import PROGRAMS
 from harness.readiness import CHECK, Checked, restart, set_check
 from harness.waiting import eventually
@@ -118,23 +118,3 @@ def watched_changes():
             eventually("n1 has no list", lambda: members(n1, "--up") == (4, []))
             time.sleep(1)
             prints(is_current=False)
-
-
-@pytest.mark.case
-@pytest.mark.slow
-def file_changes_with_the_members():
-    """the file `members` is replaced for a label, but not for heartbeats, a hand-over or a restart"""
-    with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
-        leader = cluster.start()
-        does(leader, "set", "down-after=30s")
-        host = cluster.others(leader)[0]
-        file = host.runtime / "members"
-        eventually("there is a file", file.exists)
-        before = file.stat()
-        eventually("a hand-over", lambda: leader.electctl("transfer", "--to", host.name)[0] == 0)
-        restart(host)
-        lists(host, "--up", 0, ["n1", "n2", "n3"])
-        time.sleep(1)
-        assert file.stat().st_ctime_ns == before.st_ctime_ns, "it was written without a change"
-        does(host, "set", "n1", "label=a=b")
-        eventually("the file has the label", lambda: "a=b" in file.read_text())

@@ -154,30 +154,6 @@ struct PublishingTests {
         #expect(read == before)
         #expect(try host.contents(name) != before)
     }
-
-    @Test("the file of members is replaced only by a list that is current and differs")
-    func memberFile() throws {
-        let temporary = try TemporaryDirectory()
-        let directory = try Directory.open(temporary.path)
-        var files = StatusFile()
-        var status = FakeElectd.Samples.status()
-        func isReplaced(validFor span: TimeSpan) throws -> Bool {
-            let before = try FileIdentity("\(temporary.path)/members")
-            status.membersUntil = UInt64(.now() + span)
-            try files.write(status, in: directory)
-            return try FileIdentity("\(temporary.path)/members") != before
-        }
-        for _ in 0..<2 {
-            status.members.removeLast()
-            #expect(try !isReplaced(validFor: .zero))
-            #expect(try isReplaced(validFor: .seconds(600)))
-            #expect(try directory.contents("members", limit: 1 << 20) == MemberList(status).text)
-            #expect(try !isReplaced(validFor: .seconds(600)))
-        }
-        // A restart must not start the hooks either.
-        files = StatusFile()
-        #expect(try !isReplaced(validFor: .seconds(600)))
-    }
 }
 
 extension NodeUnderTest {

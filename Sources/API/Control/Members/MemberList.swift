@@ -25,9 +25,4 @@ package struct MemberList: Equatable, Sendable {
             return Entry(name: member.name, isUp: member.up, details: words.joined(separator: " "))
         }
     }
-
-    /// The contents of the file `members`.
-    package var text: [UInt8] {
-        entries.flatMap { "\($0.name) \($0.isUp ? "up" : "down") \($0.details)\n".utf8 }
-    }
 }
