@@ -180,9 +180,6 @@ type grant struct {
 	sent      time.Time
 	workFor   time.Duration
 	endWithin time.Duration
-	// COMPAT(0.9.3): false on a daemon of that release, which may hand over after a restart before
-	// these times have passed.
-	outlastsConnection bool
 }
 
 // keepHolding calls KeepHold again and again. Closing the link lets go of the leadership.
@@ -208,7 +205,6 @@ func keepHolding(path string, introduce func(*connection) error, grants chan<- g
 				Epoch     uint64
 				WorkFor   int64 `json:"work_for_ms"`
 				EndWithin int64 `json:"end_within_ms"`
-				Outlasts  bool  `json:"outlasts_connection"`
 			}
 			sent := time.Now()
 			if err := c.call("KeepHold", map[string]any{}, &reply); err != nil {
@@ -222,12 +218,11 @@ func keepHolding(path string, introduce func(*connection) error, grants chan<- g
 				continue
 			}
 			deliver(ctx, grant{
-				state:              reply.State,
-				epoch:              reply.Epoch,
-				sent:               sent,
-				workFor:            time.Duration(reply.WorkFor) * time.Millisecond,
-				endWithin:          time.Duration(reply.EndWithin) * time.Millisecond,
-				outlastsConnection: reply.Outlasts,
+				state:     reply.State,
+				epoch:     reply.Epoch,
+				sent:      sent,
+				workFor:   time.Duration(reply.WorkFor) * time.Millisecond,
+				endWithin: time.Duration(reply.EndWithin) * time.Millisecond,
 			})
 		}
 	}, func(ctx context.Context, err error) {

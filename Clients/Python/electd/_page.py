@@ -61,13 +61,6 @@ class Answer(NamedTuple):
         """
         return is_hold_granted or self.written_at <= self.restarted_at
 
-    def shows_crash_since(self, held: Answer | None) -> bool:
-        """Whether electd has exited without a planned restart, if the hold under which it gave `held` is gone.
-
-        COMPAT(0.9.3): after a crash, a daemon of that release may hand over before the work's deadlines have passed.
-        """
-        return held is not None and self.restarted_at < held.written_at
-
 
 class Page:
     """The page with this path. Threads may share it."""

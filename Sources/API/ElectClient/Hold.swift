@@ -194,8 +194,6 @@ public struct Hold: ~Copyable {
             if loss == .atExpiry || reading.extendsWork {
                 reply.validUntil = fields.validUntil
                 renewedAt = Instant(fields.writtenAt)
-            } else if reply.outlastsConnection != true, reading.showsCrash(since: renewedAt) {
-                return nil
             }
         }
         return .now() < stopAt(renewedAt, Instant(reply.validUntil)) ? reply : nil

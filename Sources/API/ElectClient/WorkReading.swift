@@ -26,10 +26,4 @@ package struct WorkReading {
         // The long lease for a planned restart may be read only after the connection has ended.
         isHoldGranted || Instant(fields.writtenAt) <= restartedAt
     }
-
-    /// Whether the hold has ended without a planned restart since its latest lease was written.
-    ///
-    /// COMPAT(0.9.3): after a crash, a daemon of that release may hand over before the work's
-    /// deadlines have passed.
-    func showsCrash(since writtenAt: Instant) -> Bool { !isHoldGranted && restartedAt < writtenAt }
 }

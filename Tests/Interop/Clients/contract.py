@@ -119,7 +119,7 @@ def earlier_releases_still_work():
 
 @pytest.mark.long
 def test_libraries_on_the_previous_daemon() -> None:
-    """after its crash, no work that cannot reconnect overlaps its successor"""
+    """work survives its crash, none starts while jobs are off, and none that cannot reconnect overlaps its successor"""
     releases.previous_package()
     run_tables(rows.ON_RELEASED_DAEMON)
 

@@ -65,20 +65,11 @@ struct WorkDeadlinesTests {
         #expect(deadlines.endBy <= .zero)
     }
 
-    // COMPAT(0.9.3): that release does not promise to wait for the deadlines.
-    @Test(
-        "under the previous release, a crash stops the work at once, but a planned restart does not"
-    )
-    mutating func previousRelease() {
-        var reply = HoldReply(.held, epoch: 3, bootID: "", validUntil: 0)
-        reply.outlastsConnection = nil
-        deadlines.update(from: reply)
+    @Test("the lease for a planned restart counts even if it is read after the hold has ended")
+    mutating func plannedRestart() {
         readPage(.leader, writtenAt: 100, isHoldGranted: false, restartedAt: 110)
         readPage(.leader, writtenAt: 200, isHoldGranted: false, restartedAt: 110)
         #expect(deadlines.stopAt == time(900))
-        readPage(.leader, writtenAt: 300, restartedAt: 110)
-        readPage(.leader, writtenAt: 300, isHoldGranted: false, restartedAt: 110)
-        #expect(deadlines.stopAt == .zero && deadlines.endBy == time(1350))
     }
 
     /// Renews the lease, as the supervisor sees it while the work is stopping.

@@ -25,8 +25,6 @@ public struct HoldReply: Hashable, Sendable, Decodable, JSONWritable {
     public var validUntil: UInt64
     /// When a hand-over stops waiting for this program; nil if no hand-over is in progress.
     public var letGoBy: UInt64?
-    /// COMPAT(0.9.3): nil from a daemon of that release, under which the work must stop after a crash.
-    package var outlastsConnection: Bool? = true
 
     public init(
         _ state: State,
@@ -47,7 +45,6 @@ public struct HoldReply: Hashable, Sendable, Decodable, JSONWritable {
         case bootID = "boot_id"
         case validUntil = "valid_until_boottime_ns"
         case letGoBy = "let_go_by_boottime_ns"
-        case outlastsConnection = "outlasts_connection"
     }
 
     public func write(to writer: inout JSONWriter) {
@@ -57,7 +54,8 @@ public struct HoldReply: Hashable, Sendable, Decodable, JSONWritable {
             writer.field("boot_id", bootID)
             writer.field("valid_until_boottime_ns", validUntil)
             writer.field("let_go_by_boottime_ns", letGoBy)
-            if outlastsConnection == true { writer.field("outlasts_connection", true) }
+            // COMPAT(0.10.0): without this, the clients of that release stop their work at a crash.
+            writer.field("outlasts_connection", true)
         }
     }
 }

@@ -26,7 +26,6 @@ struct WorkDeadlines {
     /// When a hand-over gives up waiting.
     private var letGoBy: Instant?
     private var isRevoked = false
-    private var outlastsConnection = false
     private var giveUpAt = Instant.never
 
     init(epoch: UInt64) { self.epoch = epoch }
@@ -58,8 +57,6 @@ struct WorkDeadlines {
             if reading.extendsWork {
                 writtenAt = Instant(page.writtenAt)
                 validUntil = Instant(page.validUntil)
-            } else if !outlastsConnection, reading.showsCrash(since: writtenAt) {
-                isRevoked = true
             }
             return
         }
@@ -70,7 +67,6 @@ struct WorkDeadlines {
     }
 
     mutating func update(from reply: HoldReply) {
-        outlastsConnection = reply.outlastsConnection == true
         if reply.state != .held || reply.epoch != epoch { isRevoked = true }
         switch reply.state {
         // `held` after `let_go` means that the hand-over was aborted.

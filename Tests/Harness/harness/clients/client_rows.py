@@ -208,11 +208,9 @@ _ALIKE = {
     **dict.fromkeys(("Hold-eventlet", "Hold-Swift"), situations.LOST_HOLD),
 }
 ALIKE = [dataclasses.replace(row, situations=_ALIKE[row.name]) for row in CURRENT if row.name in _ALIKE]
-# The restarted daemon gives the work only a second. `run` is left out, because it works on, as in that release.
+# The restarted daemon gives the work only a second.
 ON_RELEASED_DAEMON = [
-    dataclasses.replace(row, time_to_stop=0.5, situations=situations.RELEASED_DAEMON)
-    for row in ALIKE
-    if row.name != "run"
+    dataclasses.replace(row, time_to_stop=0.5, situations=situations.RELEASED_DAEMON) for row in ALIKE
 ]
 
 

@@ -577,10 +577,10 @@ UNLISTED = {
     "unlisted, fails": (lambda trial: unlisted_work_ends(trial, "fail", 1, moves=True), RESTART_LIMIT + SLACK),
 }
 RELEASED = {"daemon first": (daemon_first, SLACK), "transfer": ALL["transfer"]}
-# COMPAT(0.9.3): after a crash, that release may hand over before the deadlines, so the work must stop at once.
 RELEASED_DAEMON = {
     "no daemon yet": (released_daemons, SLACK),
     "transfer": ALL["transfer"],
+    **{name: LOST_TOUCH[name] for name in ("crash, return", "restarts while off")},
     "crash, no way back": (crash_of_a_released_daemon, LEASE + SLACK),
 }
 DEPLOYMENT = {"no daemon yet": ALL["no daemon yet"], "rolling restart": (rolling_restart, SLACK)}
