@@ -7,7 +7,7 @@ struct LeaseSettings {
     var lease: TimeSpan
     var heartbeat: TimeSpan
 
-    /// What `electctl create` writes. README's figures use these.
+    /// The defaults of electd. README's figures use these.
     static let usual = LeaseSettings(lease: .seconds(2), heartbeat: .milliseconds(200))
     /// The daemon's defaults, with which a new cluster settles sooner.
     static let short = LeaseSettings(lease: .milliseconds(500), heartbeat: .milliseconds(100))

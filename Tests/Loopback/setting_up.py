@@ -56,17 +56,13 @@ def three_commands_make_a_cluster():
 
 
 @pytest.mark.case
-def new_hosts_move_a_failing_job():
-    """create and join write MoveAfter= without speaking of a job, unless the host has that key or is already set up"""
-    with new_hosts() as (first, second, third):
+def no_default_is_written():
+    """create and join write only what belongs to this host and its cluster, and do not speak of a job"""
+    with new_hosts() as (first, second, _):
         created = run(first, "create prod")
-        third.configuration.write_text("[Switch]\nMoveAfter=0\n")
         for host, done in ((first, created), (second, run(second, "join", created.stdout))):
-            assert "job" not in done.stderr and "MoveAfter=30s" in host.configuration.read_text(), done
-        second.configuration.write_text(second.configuration.read_text().replace("MoveAfter=30s", ""))
-        for host in (second, third):
-            run(host, "join", created.stdout)
-            assert not any(b"MoveAfter=30s" in text for text, *_ in files(host).values())
+            keys = {line.partition("=")[0] for line in host.configuration.read_text().splitlines() if "=" in line}
+            assert "job" not in done.stderr and keys <= {"Name", "Join", "Address", "Listen"}, (done, keys)
 
 
 @pytest.mark.case
@@ -75,7 +71,7 @@ def an_ephemeral_observer_comes_and_goes():
     """an ephemeral observer is down when it stops, is forgotten, and returns; a new cluster has five votes to give"""
     with new_hosts() as (first, second, _):
         token = set_up(first, "create prod").stdout
-        assert "MaxVoters=5" in first.configuration.read_text()
+        assert first.status()["settings"]["max_voters"] == 5
         run(second, "join --observer --witness", token, 2)
         said = set_up(second, "join --observer --forget-after 1s", token).stderr
         assert "n2 is an observer" in said, said

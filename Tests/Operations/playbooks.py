@@ -112,7 +112,7 @@ def creates_a_cluster(site, ansible):
     assert roles(db2) == {"db1": "voter", "db2": "voter", "db3": "witness"}
     assert {"lease=2s", "heartbeat=200ms", "max-voters=5"} <= set(shell(db2, "electctl settings").split())
     for machine in (db1, db2):
-        assert "MoveAfter=30s" in shell(machine, "cat /etc/electd/electd.conf")
+        assert "[Switch]" not in shell(machine, "cat /etc/electd/electd.conf")
         install_job(machine)
 
 

@@ -24,7 +24,7 @@ LIST = "#!/bin/bash\nset -e -o pipefail\naddresses="
 AT_LOGIN = 'echo "leader: '
 # Lets a script that must give up skip most of its half minute.
 HURRY = "sleep() { SECONDS=$((SECONDS + 30)); }\n"
-# As `electctl create` writes it.
+# The defaults.
 ELECTION = "Lease=2s\nHeartbeat=200ms"
 IN_CI = [pytest.param(trouble, marks=pytest.mark.ci) for trouble in ("crash and return", "freeze")]
 

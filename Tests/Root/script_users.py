@@ -50,7 +50,7 @@ TABLE = {
     "not started": (NO_DAEMON, NO_DAEMON, "is not running"),
 }
 WATCH = "electctl leader --watch --print name,epoch"
-# As `electctl create` writes it.
+# The defaults.
 ELECTION = "Lease=2s\nHeartbeat=200ms"
 
 

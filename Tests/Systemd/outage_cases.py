@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""With the settings that `create` writes, a job that is down does not wait beside a host that works.
+"""With the default settings, a job that is down does not wait beside a host that works.
 
 A client on the fourth machine measures each outage. The cases take minutes, because MoveAfter= is 30 s."""
 

@@ -10,7 +10,7 @@ import Testing
 @testable import Election
 @testable import Scenarios
 
-/// Three voters and an observer with the lease that `electctl create` sets. At first, n1 leads.
+/// Three voters and an observer with the default lease. At first, n1 leads.
 private let founding: String = "cluster n1 n2 n3 n4:observer lease=2s"
 private let names: [String] = ["n1", "n2", "n3", "n4"]
 

@@ -146,9 +146,9 @@ struct HostSetup: ~Copyable {
     }
 
     private mutating func wantToListen(on ports: [UInt16]) {
-        if configuration.places[.listen] == nil,
-            ports != [Endpoint.defaultPort] || options.port != nil
-        {
+        // A named instance has no default port.
+        let isDefault: Bool = ports == [Endpoint.defaultPort] && Instance.current.name == nil
+        if configuration.places[.listen] == nil, !isDefault {
             additions += ports.map { (.listen, "0.0.0.0:\($0) [::]:\($0)") }
         }
     }
@@ -174,14 +174,6 @@ struct HostSetup: ~Copyable {
             .refused,
             "the configuration has Label=\(own.key)=\(own.value), not \(time.timeSpan); change or remove that first"
         )
-    }
-
-    /// Adds the default `MoveAfter=` on a new host.
-    ///
-    /// COMPAT(0.9.3): without the line, a failing job would never move after a downgrade.
-    mutating func planMoveAfter() {
-        guard keys == nil, usesFiles, configuration.places[.moveAfter] == nil else { return }
-        additions.append((.moveAfter, configuration.moveAfter.exactText))
     }
 
     /// Plans to add a setting if the configuration lacks it. If the configuration already `has` a

@@ -69,8 +69,7 @@ struct JoinCommand: ParsableCommand {
         try options.checkDaemonOnly()
         if let name = try giveUpIdentity(for: &token) { options.name = options.name ?? name }
         if try plan(token, correcting: true).isOutdated { try startOver(for: token) }
-        var host = try plan(token, correcting: false)
-        host.planMoveAfter()
+        let host = try plan(token, correcting: false)
         if host.state?.cluster == nil {
             do {
                 try WantedCluster.write(token.clusterID, at: host.configuration.stateDirectory)

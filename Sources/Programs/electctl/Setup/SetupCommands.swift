@@ -85,8 +85,7 @@ struct CreateCommand: ParsableCommand {
         try options.checkDaemonOnly()
         var host = try HostSetup(cluster, options)
         try host.plan(for: cluster)
-        if host.state?.cluster == nil { try prepare(&host) }
-        host.planMoveAfter()
+        if host.state?.cluster == nil { try prepare(host) }
         // Write the key last, so that an interrupted command never leaves a key without state.
         try host.write(keys: [.make()])
         let outcome = try host.startAndWait()
@@ -97,7 +96,7 @@ struct CreateCommand: ParsableCommand {
         standardError(outcome)
     }
 
-    private func prepare(_ host: inout HostSetup) throws {
+    private func prepare(_ host: borrowing HostSetup) throws {
         let configuration = host.configuration
         let founders = host.state?.founders
         // A member that has lost its state but kept its key must not create a second cluster (R20).
@@ -113,14 +112,6 @@ struct CreateCommand: ParsableCommand {
                 \(command: "electctl join"); to create another, run \(command)
                 """
             )
-        }
-        // COMPAT(0.9.3): that release has other defaults, so the file states these for a downgrade.
-        if configuration.places[.lease] == nil, configuration.places[.heartbeat] == nil {
-            host.additions.append((.lease, configuration.lease.exactText))
-            host.additions.append((.heartbeat, configuration.heartbeat.exactText))
-        }
-        if configuration.places[.maxVoters] == nil {
-            host.additions.append((.maxVoters, String(configuration.maxVoters)))
         }
         if let founders, founders.names == [host.name], options.address == nil, options.port == nil
         {

@@ -17,7 +17,8 @@ struct SetupFiles {
     /// The first line of a configuration file that `create` or `join` has written.
     static let header = "# See electd.conf(5)."
 
-    /// The prefixes of the lines that `create` and `join` write. Other lines are the operator's.
+    /// The prefixes of the lines that `create` and `join` write, or have written in any release.
+    /// Other lines are the operator's.
     private static let ownLines = [
         "Name=", "Join=", "Address=", "Listen=0.0.0.0:", "Role=", "Label=\(ForgetAfter.label)=",
         "Lease=", "Heartbeat=", "MaxVoters=", "MoveAfter=30s",

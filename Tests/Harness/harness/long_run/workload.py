@@ -17,7 +17,7 @@ WEB = 80
 QUEUE = 81
 # Seconds that the job needs to stop. That is more than a lease, so the job is killed when the lease runs out.
 STOP = 3
-# The value that `electctl create` gives to MoveAfter=, in seconds.
+# The default of MoveAfter=, in seconds.
 MOVE_AFTER = 30
 
 SERVER = "/usr/local/bin/server"

@@ -18,10 +18,3 @@
       when: electd_assignments is not subset(electd_before.stdout_lines)
       # A value may only have been spelled differently, such as 60s for 1min.
       changed_when: electd_after.stdout != electd_before.stdout
-
-# They have no effect any more, and 'electctl doctor' would suggest going back to them.
-- name: Remove the initial settings from electd.conf
-  ansible.builtin.lineinfile:
-    path: /etc/electd{{ electd_suffix }}/electd.conf
-    regexp: ^(Lease|Heartbeat|MaxVoters)=
-    state: absent

@@ -20,7 +20,7 @@ enum JobFeature: CaseIterable {
     case badRelease
     /// The command of `electctl run` holds a virtual IP.
     case heldAddress
-    /// The lease, the heartbeat, `MoveAfter=` and `HoldLimit=` are those of `electctl create`.
+    /// The lease, the heartbeat, `MoveAfter=` and `HoldLimit=` have their defaults.
     case createdSettings
     /// After the faults, a script keeps changing a label, more often than the leader sends heartbeats.
     case labelWriter

@@ -100,7 +100,7 @@ struct JobSetup {
     /// move.
     private mutating func applyFeatures() {
         if has(.createdSettings) {
-            // The default of `HoldLimit=`, and the `MoveAfter=` that `electctl create` writes.
+            // The defaults of `HoldLimit=` and `MoveAfter=`.
             holdLimit = .seconds(120)
             moveAfter = .seconds(30)
         }

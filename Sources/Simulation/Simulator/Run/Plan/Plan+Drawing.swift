@@ -7,7 +7,7 @@ import Paxos
 // not change the rest of the plan. Odds and ranges without a comment are merely plausible choices.
 
 extension Plan {
-    /// The lease and the heartbeat that `electctl create` sets.
+    /// The default lease and heartbeat of electd.
     private static let createdLease = TimeSpan.seconds(2)
     private static let createdHeartbeat = TimeSpan.milliseconds(200)
     /// The lease of the worlds that need a long one.
