@@ -61,6 +61,18 @@ def unchanged_lines_pass(host: Host) -> None:
 
 
 @pytest.mark.case
+def only_an_edit_to_the_default_is_reported(host: Host) -> None:
+    """a reload refuses such an edit too, but a line that already repeats the default gets no advice"""
+    append(host, "[Election]\nLease=2s")
+    is_accepted, said = reload(host)
+    assert not is_accepted and advised(said) == ["set lease=2s"], said
+    before = len(host.journal)
+    restart(host)
+    assert reload(host)[0]
+    assert "Lease=" not in host.journal[before:] + host.electctl("doctor", "--config", str(host.configuration))[1]
+
+
+@pytest.mark.case
 def another_name_is_refused(host: Host) -> None:
     """neither the cluster nor the host can be renamed by a reload"""
     for name in ("test", host.name):

@@ -10,7 +10,7 @@ package struct IgnoredLine: Hashable, Sendable {
     /// What the line asks for, such as `lease=5s`.
     let assignment: String
     /// The arguments of `electctl set` that apply the line, together with any that it depends on.
-    let arguments: [String]
+    var arguments: [String]
 
     package var remedy: String {
         "if the file is right, run \(command: "electctl set \(words: arguments)"); otherwise correct the line"
@@ -19,7 +19,44 @@ package struct IgnoredLine: Hashable, Sendable {
 
 extension Configuration {
     /// The lines that differ from the settings of the cluster, and from the entry of this host.
+    ///
+    /// A line that repeats the default says no more than a missing line, so it is left out.
     package func ignoredLines(of own: Member, settings: ClusterSettings?) -> [IgnoredLine] {
+        differingLines(of: own, settings: settings).filter { !hasDefault($0.key) }.pairingTimes()
+    }
+
+    /// The same lines, and also `Address=`, for which `electctl doctor` has a separate finding.
+    package func ignoredLines(in status: Status) -> [IgnoredLine] {
+        differingLines(in: status).filter { !hasDefault($0.key) }.pairingTimes()
+    }
+
+    /// The lines that were edited to a value that the cluster does not have. An edit back to the
+    /// default counts too, because its author expects an effect.
+    ///
+    /// - Parameter old: the configuration before the edit. Its lines differ from the cluster after an
+    ///   `electctl set`, which is no mistake.
+    package func ignoredEdits(in status: Status, since old: Configuration) -> [IgnoredLine] {
+        let unchanged: [String] = old.differingLines(in: status).map(\.assignment)
+        return differingLines(in: status).filter { !unchanged.contains($0.assignment) }
+            .pairingTimes()
+    }
+
+    private func hasDefault(_ key: ConfigurationKey) -> Bool {
+        let defaults = Configuration(of: instance)
+        return switch key {
+        case .role: role == defaults.role
+        case .priority: priority == defaults.priority
+        case .lease: lease == defaults.lease
+        case .heartbeat: heartbeat == defaults.heartbeat
+        case .admission: admission == defaults.admission
+        case .autoReplace: autoReplace == defaults.autoReplace
+        case .maxVoters: maxVoters == defaults.maxVoters
+        case .preemptAfter: preemptAfter == defaults.preemptAfter
+        default: false
+        }
+    }
+
+    private func differingLines(of own: Member, settings: ClusterSettings?) -> [IgnoredLine] {
         var lines: [IgnoredLine?] = []
         let agreedRole = own.waitsFor ?? own.role
         if role != agreedRole {
@@ -34,20 +71,13 @@ extension Configuration {
             + ignoredLines(beside: settings?.values ?? [:])
     }
 
-    /// All ignored lines, including `Address=`, for which `electctl doctor` has a separate finding.
-    ///
-    /// - Parameter old: leaves out the lines that this configuration has too. They differ from the
-    ///   cluster after an `electctl set`, which is no mistake.
-    package func ignoredLines(in status: Status, editedSince old: Configuration? = nil)
-        -> [IgnoredLine]
-    {
+    private func differingLines(in status: Status) -> [IgnoredLine] {
         guard let own = status.members.first(where: { $0.name == status.selfName }) else {
             return []
         }
-        var lines = ignoredLines(of: own, settings: status.settings)
+        var lines = differingLines(of: own, settings: status.settings)
         if let line = ignoredAddress(of: own) { lines.append(line) }
-        let unchanged: [String] = old?.ignoredLines(in: status).map(\.assignment) ?? []
-        return lines.filter { !unchanged.contains($0.assignment) }
+        return lines
     }
 
     private func ignoredAddress(of member: Member) -> IgnoredLine? {
@@ -67,17 +97,9 @@ extension Configuration {
             (.maxVoters, .maxVoters, UInt32(maxVoters)),
             (.preemptAfter, .preemptAfter, milliseconds(preemptAfter)),
         ]
-        let differing = own.filter { places[$0.key] != nil && agreed[$0.setting] != $0.value }
-        // The cluster checks the heartbeat against the lease, so the advice changes both in one
-        // command.
-        let pair = differing.filter { $0.key == .lease || $0.key == .heartbeat }
-        return differing.compactMap { line in
-            let together = pair.contains { $0.key == line.key } ? pair : [line]
-            let arguments = together.map { $0.setting.assignment($0.value) }
-            return agreed[line.setting].flatMap {
-                let assignment = line.setting.assignment(line.value)
-                return ignored(line.key, line.setting.assignment($0), assignment, via: arguments)
-            }
+        return own.compactMap { key, setting, value in
+            guard let theirs = agreed[setting], theirs != value else { return nil }
+            return ignored(key, setting.assignment(theirs), setting.assignment(value))
         }
     }
 
@@ -100,8 +122,7 @@ extension Configuration {
         _ key: ConfigurationKey,
         _ agreed: String,
         _ assignment: String,
-        of member: Member? = nil,
-        via arguments: [String]? = nil
+        of member: Member? = nil
     ) -> IgnoredLine? {
         places[key].map { place in
             let message = "\(place): \(key.name)= has no effect, because the cluster has \(agreed)"
@@ -109,8 +130,19 @@ extension Configuration {
                 key: key,
                 message: message,
                 assignment: assignment,
-                arguments: arguments ?? [member?.name, assignment].compactMap(\.self)
+                arguments: [member?.name, assignment].compactMap(\.self)
             )
         }
+    }
+}
+
+extension [IgnoredLine] {
+    /// The cluster checks the heartbeat against the lease, so if both lines are here, their advice
+    /// changes both in one command.
+    fileprivate func pairingTimes() -> [IgnoredLine] {
+        let pair = indices.filter { self[$0].key == .lease || self[$0].key == .heartbeat }
+        var lines = self
+        for index in pair { lines[index].arguments = pair.map { self[$0].assignment } }
+        return lines
     }
 }

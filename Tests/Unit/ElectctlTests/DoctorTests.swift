@@ -303,6 +303,28 @@ struct DoctorTests {
         #expect(examine(.success(try file("Role=voter")), status: status).findings.isEmpty)
     }
 
+    @Test("a line that repeats the default gets no advice, and no other line's advice restores it")
+    func defaultLines() throws {
+        var status = FakeElectd.Samples.status()
+        status.members[0].role = .witness
+        status.members[0].priority = 7
+        status.settings = ClusterSettings()
+        status.settings?.values = [
+            .lease: 10_000, .heartbeat: 1000, .admission: 1, .autoReplace: 0, .maxVoters: 3,
+            .preemptAfter: 9,
+        ]
+        let lines =
+            "Role=voter\nPriority=100\n[Election]\nLease=2s\nHeartbeat=200ms\nAdmission=open\n"
+            + "AutoReplace=yes\nMaxVoters=5\nPreemptAfter=0"
+        #expect(examine(.success(try file(lines)), status: status).findings.isEmpty)
+        let found = examine(.success(try file(lines + "\nHeartbeat=500ms")), status: status)
+        #expect(
+            found.findings.map { $0.remedy.split(separator: "'")[1] } == [
+                "electctl set heartbeat=500ms"
+            ]
+        )
+    }
+
     @Test("only a missing path between two running members is measured again")
     func missingPath() {
         var members = FakeElectd.Samples.status(FakeElectd.Samples.answer(.unsure)).members

@@ -83,7 +83,7 @@ final class Reload {
         // Without a leader, the decree may be outdated and `electctl set` cannot work, whereas a new
         // Join= may be needed at once. `reportIgnoredLines` warns when there is a leader again.
         guard status.answer.role != .unsure else { return edits }
-        let lines: [IgnoredLine] = new.ignoredLines(in: status, editedSince: old)
+        let lines: [IgnoredLine] = new.ignoredEdits(in: status, since: old)
         return edits + lines.map { "\($0.message); \($0.remedy)" }
     }
 }
