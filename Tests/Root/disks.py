@@ -99,10 +99,10 @@ def fill_completely(disk: Disk) -> None:
 
 
 @pytest.mark.case
-@pytest.mark.parametrize("kind", ["ext4", pytest.param("btrfs", marks=pytest.mark.ci)])
-def full_disk_while_running(kind):
-    """elections and restarts work on a full disk, because records are written in place"""
-    with three_disks(kind) as cluster:
+@pytest.mark.ci
+def full_disk_while_running():
+    """elections and restarts work on a full ext4 disk, because records are written in place"""
+    with three_disks() as cluster:
         leader = cluster.start()
         for host in cluster.hosts:
             fill_completely(host.disk)
@@ -115,6 +115,24 @@ def full_disk_while_running(kind):
             host.kill()
             host.start()
         cluster.agreed(above=epoch - 1)
+
+
+@pytest.mark.case
+def full_btrfs_disk() -> None:
+    """a voter whose full Btrfs disk cannot take a vote says so and ends, and follows again once there is space"""
+    with three_disks("btrfs") as cluster:
+        leader = cluster.start()
+        victim, taker = cluster.others(leader)
+        epoch = leader.page().epoch
+        fill_completely(victim.disk)
+        hand_over(leader, taker)
+        says(victim, "No space left on device", "cannot write the record")
+        victim.start()
+        says(victim, "free some space on that disk")
+        (victim.disk.path / "ballast").unlink()
+        command("btrfs", "filesystem", "sync", str(victim.disk.path))
+        victim.start()
+        assert cluster.agreed(above=epoch) is taker
 
 
 @pytest.mark.case
@@ -139,69 +157,98 @@ def key_rotation_on_a_full_disk() -> None:
         eventually("the keys are stored", lambda: keys.read_bytes() != before)
 
 
-def copies_on_write(host: Host) -> bool:
+def has_checksums(host: Host) -> bool:
     return "C" not in command("lsattr", str(host.state / "record")).split()[0]
 
 
-def restore_from_a_backup(host: Host) -> None:
-    """Gives the record a new file, which Btrfs copies on write like that of release 0.9.3."""
+def remove_checksums(host: Host) -> None:
+    """Gives the record a new file without copy-on-write, as release 0.10.0 has stored it."""
     record = host.state / "record"
     contents = record.read_bytes()
     record.unlink()
+    record.touch(mode=0o600)
+    command("chattr", "+C", str(record))
     record.write_bytes(contents)
-    record.chmod(0o600)
     command("sync", "--file-system", str(record))
-    assert copies_on_write(host)
+    assert not has_checksums(host)
 
 
-@pytest.mark.case
-@pytest.mark.parametrize("compression", ["zstd", "none"])
-def record_in_compressed_directory(compression: str) -> None:
-    """the record has no copy-on-write even if it inherits a setting for compression from its directory"""
-    with three_disks("btrfs") as cluster:
-        host = cluster.hosts[0]
-        host.state.mkdir(mode=0o700)
-        command("btrfs", "property", "set", str(host.state), "compression", compression)
-        cluster.prepare()
-        assert not copies_on_write(host)
-
-
-@pytest.mark.case
-def record_on_btrfs_is_converted() -> None:
-    """a start turns off copy-on-write for an older record, and a crash or a failure at any step loses nothing"""
+@contextlib.contextmanager
+def alone_on_btrfs():
+    """A cluster of one host, before `electctl init`."""
     with contextlib.ExitStack() as stack:
         cluster = stack.enter_context(Cluster(PROGRAMS, [f"127.0.0.1:{free_ports(1)[0]}"]))
         (host,) = cluster.hosts
-        disk = stack.enter_context(Disk(host.directory / "disk", MEBIBYTES["btrfs"], "btrfs"))
+        host.disk = stack.enter_context(Disk(host.directory / "disk", MEBIBYTES["btrfs"], "btrfs"))
         stack.callback(host.kill)
-        host.state = disk.path / "state"
+        host.state = host.disk.path / "state"
         host.write_configuration()
+        yield cluster, host
+
+
+def restart(host: Host) -> None:
+    host.kill()
+    host.start()
+    does(host, "wait-leader")
+
+
+@pytest.mark.case
+@pytest.mark.ci
+def record_on_btrfs_is_converted() -> None:
+    """a start gives checksums to a record that lacks them, and a crash at any step loses nothing"""
+    with alone_on_btrfs() as (cluster, host):
         cluster.prepare()
-        assert not copies_on_write(host), "init has created a record with copy-on-write"
-        host.start()
-        does(host, "wait-leader")
+        assert has_checksums(host), "init has created a record without checksums"
+        restart(host)
         daemon = [host.programs / "electd", "--config", host.configuration]
         new = host.state / ".record.new"
         steps = [("ioctl", new), ("pwrite64", new), ("fdatasync", new), ("/^rename", None), ("fsync", host.state)]
         for number, (call, path) in enumerate(steps):
             does(host, "set", host.name, f"label=step={number}")
             host.kill()
-            restore_from_a_backup(host)
+            remove_checksums(host)
             killed = subprocess.run([*injecting(f"{call}:signal=KILL", path), *daemon], timeout=PATIENCE)
-            assert killed.returncode == -signal.SIGKILL and copies_on_write(host) == (call != "fsync"), call
-            host.start()
-            does(host, "wait-leader")
-            assert host.status()["leader_labels"] == {"step": str(number)} and not copies_on_write(host), call
+            assert killed.returncode == -signal.SIGKILL and has_checksums(host) == (call == "fsync"), call
+            restart(host)
+            assert host.status()["leader_labels"] == {"step": str(number)} and has_checksums(host), call
+            assert not new.exists(), call
 
         host.kill()
         again = subprocess.run([*injecting("fsync:signal=KILL", host.state), *daemon], timeout=PATIENCE)
         assert again.returncode == -signal.SIGKILL, "a start relies on a rename that may not be durable"
 
-        restore_from_a_backup(host)
-        host.inside = [*injecting("pwrite64:error=ENOSPC", new), "--daemonize"]
-        host.start()
-        does(host, "wait-leader", inside=())
-        assert "cannot turn off copy-on-write" in host.journal and copies_on_write(host) and not new.exists()
+
+@pytest.mark.case
+def full_disk_postpones_the_conversion() -> None:
+    """on a full disk, electd warns and goes on with the old file, and the next start with space converts it"""
+    with alone_on_btrfs() as (cluster, host):
+        cluster.prepare()
+        remove_checksums(host)
+        fill_completely(host.disk)
+        restart(host)
+        does(host, "set", host.name, "label=disk=full")
+        assert "cannot turn on the file system's checksums" in host.journal
+        assert not has_checksums(host) and not (host.state / ".record.new").exists()
+        (host.disk.path / "ballast").unlink()
+        command("btrfs", "filesystem", "sync", str(host.disk.path))
+        restart(host)
+        assert has_checksums(host) and host.status()["leader_labels"] == {"disk": "full"}
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("source", ["directory", "mount"])
+def imposed_flag_is_left_alone(source: str) -> None:
+    """where a new file would lack checksums too, a start keeps the record's file, and gives no warning"""
+    with alone_on_btrfs() as (cluster, host):
+        if source == "directory":
+            command("chattr", "+C", str(host.disk.path))
+        else:
+            command("mount", "-o", "remount,nodatacow", str(host.disk.path))
+        cluster.prepare()
+        inode = (host.state / "record").stat().st_ino
+        restart(host)
+        assert not has_checksums(host) and (host.state / "record").stat().st_ino == inode
+        assert "checksums" not in host.journal and not (host.state / ".record.new").exists()
 
 
 @pytest.mark.case

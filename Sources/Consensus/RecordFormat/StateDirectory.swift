@@ -21,9 +21,6 @@ public protocol StateDirectory: ~Copyable {
         durable: Bool
     ) throws(Failure)
 
-    /// Like `replace`, for a file that must stay writable on a full disk. It syncs only the file.
-    func replaceForOverwriting(_ name: String, with bytes: [UInt8], mode: UInt32) throws(Failure)
-
     func rename(_ name: String, to other: String) throws(Failure)
 
     func sync() throws(Failure)
@@ -95,29 +92,15 @@ extension StateDirectory where Self: ~Copyable {
     ) throws(Failure) -> RecordSlots<Hash> {
         invariant(record.id.number == 1, "a new record begins at \(record.id)")
         invariant(record.node.key == identity.publicKey, "the record of \(record.node)")
+        let mode = Identity.fileMode
         try replace(
             StateFile.identity.name,
             with: identity.encoded(hash),
-            mode: Identity.fileMode,
+            mode: mode,
             durable: true
         )
-        try replaceRecord(with: record, hash)
-        try sync()
+        try replace(StateFile.record.name, with: record.file(hash), mode: mode, durable: true)
         return RecordSlots(a: record.id, b: record.id)
-    }
-
-    /// Replaces the file of the record with a new one, whose two copies hold `record`. The caller
-    /// must sync the directory before anything depends on the new file.
-    public func replaceRecord<Hash: RecordHash>(
-        with record: Record,
-        _ hash: Hash.Type
-    ) throws(Failure) {
-        let copy = RecordCopy.bytes(of: record, hash)
-        var file = [UInt8](repeating: 0, count: RecordCopy.fileLength)
-        for side in RecordSide.allCases {
-            file.replaceSubrange(side.offset..<side.offset + copy.count, with: copy)
-        }
-        try replaceForOverwriting(StateFile.record.name, with: file, mode: Identity.fileMode)
     }
 
     /// Renames the files of a lost identity so that an operator can examine them, and returns the
@@ -137,6 +120,18 @@ extension StateDirectory where Self: ~Copyable {
     private func isTaken(_ ending: String) throws(Failure) -> Bool {
         if try contains("\(StateFile.identity.name).\(ending)") { return true }
         return try contains("\(StateFile.record.name).\(ending)")
+    }
+}
+
+extension Record {
+    /// The contents of a new file `record`, whose two copies hold this record.
+    public func file<Hash: RecordHash>(_ hash: Hash.Type) -> [UInt8] {
+        let copy = RecordCopy.bytes(of: self, hash)
+        var file = [UInt8](repeating: 0, count: RecordCopy.fileLength)
+        for side in RecordSide.allCases {
+            file.replaceSubrange(side.offset..<side.offset + copy.count, with: copy)
+        }
+        return file
     }
 }
 

@@ -117,27 +117,12 @@ int clinux_set_path_mode(const char *path, uint32_t mode) {
 int clinux_is_in_memory(int fd) {
     struct statfs system;
     if (fstatfs(fd, &system) != 0) return -errno;
-    // tmpfs and ramfs (linux/magic.h).
-    return system.f_type == 0x01021994 || (uint32_t)system.f_type == 0x858458f6;
+    return system.f_type == TMPFS_MAGIC || (uint32_t)system.f_type == RAMFS_MAGIC;
 }
 
-int clinux_copies_on_write(int fd) {
-    struct statfs system;
-    if (fstatfs(fd, &system) != 0) return -errno;
-    if ((uint32_t)system.f_type != BTRFS_SUPER_MAGIC) return -ENOTSUP;
+int clinux_lacks_checksums(int fd) {
     int flags;
-    return ioctl(fd, FS_IOC_GETFLAGS, &flags) < 0 ? -errno : !(flags & FS_NOCOW_FL);
-}
-
-int clinux_disable_copy_on_write(int fd) {
-    int flags;
-    if (ioctl(fd, FS_IOC_GETFLAGS, &flags) < 0) return -errno;
-    // The file may have inherited these from its directory. Btrfs refuses the combination, even if
-    // the same call clears them.
-    flags &= ~(FS_COMPR_FL | FS_NOCOMP_FL);
-    if (ioctl(fd, FS_IOC_SETFLAGS, &flags) < 0) return -errno;
-    flags |= FS_NOCOW_FL;
-    return ioctl(fd, FS_IOC_SETFLAGS, &flags) < 0 ? -errno : 0;
+    return ioctl(fd, FS_IOC_GETFLAGS, &flags) < 0 ? -errno : (flags & FS_NOCOW_FL) != 0;
 }
 
 int clinux_map(int fd, size_t count, int writable, void **mapping) {

@@ -126,26 +126,19 @@ public struct Directory: ~Copyable, Sendable {
         if durable { try sync() }
     }
 
-    /// Atomically replaces a file with one that can be overwritten even on a full disk. The file is
-    /// synced, but the directory is not.
-    public func replaceForOverwriting(
-        _ name: String,
-        with bytes: [UInt8],
+    /// Atomically replaces a file that lacks checksums with one that has them, unless the directory
+    /// or its mount denies them to new files too. The file is synced, but the directory is not.
+    public func restoreChecksums(
+        of name: String,
+        contents: [UInt8],
         mode: UInt32
     ) throws(SystemError) {
-        do throws(SystemError) {
-            let file = try createTemporary(name, mode: mode)
-            // This works only while the file is empty. A zoned device refuses it, but is still usable.
-            if file.copiesOnWrite == true {
-                _ = clinux_disable_copy_on_write(file.descriptor.rawValue)
-            }
-            try file.write(bytes, at: 0)
-            try file.sync()
-            try commitTemporary(name)
-        } catch {
-            try? removeIfPresent(temporaryName(name))
-            throw error
-        }
+        defer { try? removeIfPresent(temporaryName(name)) }
+        let file = try createTemporary(name, mode: mode)
+        if file.lacksChecksums { return }
+        try file.write(contents, at: 0)
+        try file.sync()
+        try commitTemporary(name)
     }
 
     public func rename(_ name: String, to other: String) throws(SystemError) {

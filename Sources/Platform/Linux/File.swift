@@ -91,11 +91,8 @@ public struct File: ~Copyable, Sendable {
     /// Whether the file is in memory (tmpfs, ramfs), and so was written since the host booted.
     public var isInMemory: Bool { clinux_is_in_memory(owned.number) == 1 }
 
-    /// Whether Btrfs needs free space to overwrite this file; nil on any other file system.
-    package var copiesOnWrite: Bool? {
-        let result = clinux_copies_on_write(owned.number)
-        return result < 0 ? nil : result == 1
-    }
+    /// Whether copy-on-write is turned off for this file, for which Btrfs then keeps no checksums.
+    package var lacksChecksums: Bool { clinux_lacks_checksums(owned.number) == 1 }
 
     package func status() throws(SystemError) -> Stat { try owned.status(path: path) }
 

@@ -224,10 +224,6 @@ final class FakeDirectory: StateDirectory, Disk {
         modes[name] = mode
     }
 
-    func replaceForOverwriting(_ name: String, with bytes: [UInt8], mode: UInt32) throws(Fault) {
-        try replace(name, with: bytes, mode: mode, durable: false)
-    }
-
     func rename(_ name: String, to other: String) throws(Fault) {
         try step()
         files[other] = files.removeValue(forKey: name)

@@ -153,9 +153,8 @@ int clinux_set_mode(int fd, uint32_t mode);
 int clinux_set_owner(int fd, uint32_t uid, uint32_t gid);
 int clinux_set_path_mode(const char *path, uint32_t mode);
 int clinux_is_in_memory(int fd);
-// 1 or 0 for a file on Btrfs, and -ENOTSUP on any other file system.
-int clinux_copies_on_write(int fd);
-int clinux_disable_copy_on_write(int fd);
+// 1 if the file has the attribute that `chattr +C` sets.
+int clinux_lacks_checksums(int fd);
 // Maps the file as shared memory, or new memory if `fd` is -1.
 int clinux_map(int fd, size_t count, int writable, void **mapping);
 

@@ -83,12 +83,10 @@ struct OpenedState: ~Copyable {
         do throws(SystemError) {
             let file = try directory.open(StateFile.record.name, .readWrite)
             record = try file.renew(record, &slots)
-            if let copiesOnWrite = file.copiesOnWrite {
-                if copiesOnWrite { warnings += Self.convert(record, in: directory) }
-                // An earlier process may have been killed right after its conversion. A power cut
-                // would then bring the old file back, without the votes of this run.
-                try directory.sync()
-            }
+            if file.lacksChecksums { warnings += Self.convert(record, in: directory) }
+            // An earlier process may have been killed right after its conversion. A power cut would
+            // then bring the old file back, without the votes of this run.
+            try directory.sync()
             recordFile = RecordFile(try directory.open(StateFile.record.name, .readWrite), slots)
         } catch {
             throw .refused(error, "the state directory must be writable, and nothing was started")
@@ -103,18 +101,22 @@ struct OpenedState: ~Copyable {
         wasEmpty = !hasRecord && warnings.isEmpty
     }
 
-    /// Moves a record on Btrfs into a file without copy-on-write, and returns a warning if it cannot.
-    /// Records of earlier releases need this, and so do those that were restored from a backup.
+    /// Gives checksums to a record that 0.10.0 has stored on Btrfs, and returns a warning if it cannot.
+    /// Without them, Btrfs cannot tell that a mirror has missed writes, and may serve an old record.
     ///
     /// Both files hold the same record, so a crash may leave either of them.
     private static func convert(_ record: Record, in directory: borrowing Directory) -> [String] {
         do throws(SystemError) {
-            try directory.replaceRecord(with: record, SHA256Digest.self)
+            try directory.restoreChecksums(
+                of: StateFile.record.name,
+                contents: record.file(SHA256Digest.self),
+                mode: Identity.fileMode
+            )
             return []
         } catch {
             return [
-                "\(error): cannot turn off copy-on-write for the record, so a full disk would end "
-                    + "electd; the next start tries again"
+                "\(error): cannot turn on the file system's checksums for the record, which "
+                    + "protect it on a mirrored disk; the next start tries again"
             ]
         }
     }

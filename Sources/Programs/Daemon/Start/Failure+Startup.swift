@@ -38,6 +38,7 @@ extension SystemError {
             "it must belong to the user that electd runs as"
         case (SystemError.makeDirectory, .noSuchFileOrDirectory):
             "the directory above it must exist"
+        case (_, .noSpace): "free some space on that disk"
         case (_, .readOnlyFileSystem):
             "if the disk is writable, the sandbox of the service forbids it: run \(command: "systemctl edit electd") "
                 + "and add the lines '[Service]' and 'ReadWritePaths=\(directory)'"
