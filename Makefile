@@ -33,7 +33,7 @@ describe = sed -n -e 's/^[\#]*@ \(.*\)/\n\1:/p' -e 's/^\([a-z-]*\):.* [\#][\#] /
 # Makes the target $2 of the makefile $1, or lists the choices.
 choose = $(if $(filter $2,$(call targets,$1)),+@$(MAKE) --no-print-directory $2,@$(call describe,$1) >&2; exit 2)
 
-.PHONY: needs root $(call targets,Makefile Benchmarks/targets.mk Tests/Runs/targets.mk)
+.PHONY: needs root client-library $(call targets,Makefile Benchmarks/targets.mk Tests/Runs/targets.mk)
 
 help: # list the targets under the first heading
 	@$(call describe,Makefile) | sed '1d; /^$$/Q'
@@ -52,8 +52,13 @@ debug-%: needs
 release-%: needs
 	$(unless_prebuilt) $(RELEASE) --product $*
 
+# With this archive and these flags, a tool can use ElectClient outside a package, which is much faster than building one.
+# Only the older build system keeps the Swift modules in a folder of their own.
+client-library: debug-_ElectClientArchive
+	{ echo -I.build/debug; echo -I.build/debug/Modules; $(SWIFT) package import-flags; } >.build/debug/ElectClient.flags
+
 # The older build system has one product with all tests, which spares us the tools of the libraries.
-test-programs: debug-electd debug-electctl debug-_ElectClientArchive # the Swift tests, and all that the tests run
+test-programs: debug-electd debug-electctl client-library # the Swift tests, and all that the tests run
 	@if [ -z "$(BUILD_SYSTEM)" ] && $(SWIFT) build --help | grep -q 'default: native'; \
 		then $(MAKE) --no-print-directory debug-electdPackageTests debug-electsim; \
 		else Packaging/build.sh .build/debug --build-tests; fi
@@ -138,7 +143,7 @@ rpm: build ## RPM packages into dist/
 tar: build ## a tar file with the programs and install.sh, into dist/
 	$(unless_prebuilt) Packaging/tar.sh
 
-docs: debug-electctl ## web pages: the manual and the guides into dist/manual, the documentation of ElectClient into dist/docs
+docs: debug-electctl client-library ## web pages: the manual and the guides into dist/manual, the documentation of ElectClient into dist/docs
 	Packaging/manual.sh html dist/manual
 	Packaging/docs.sh
 
@@ -219,10 +224,10 @@ test-host: build release-electbench ## tests that need root or systemd; skips wh
 	Tests/Root/run.sh
 	Tests/Systemd/run.sh -m "not services"
 
-test-services: root deb debug-_ElectClientArchive ## PostgreSQL, Redis, nginx and other Debian services follow the leader; needs root; ALL=1
+test-services: root deb client-library ## PostgreSQL, Redis, nginx and other Debian services follow the leader; needs root; ALL=1
 	Tests/Systemd/run.sh -m services
 
-test-clients: debug-electd debug-electctl debug-_ElectClientArchive ## every published client in every outage: its job must run once (two minutes)
+test-clients: debug-electd debug-electctl client-library ## every published client in every outage: its job must run once (two minutes)
 	Tests/Interop/Clients/run.sh
 
 test-outside: $(DAEMON) http ## tests with Prometheus, HAProxy, Chromium and databases; SELECT="-k NAME"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Measures each library's query for a view, beside that of another checkout in which `make build` has run.
+"""Measures each library's query for a view, beside that of another checkout.
 
   make bench NAME=queries AGAINST=CHECKOUT
 
@@ -37,26 +37,38 @@ SINGLE_CALLS = 101
 # In seconds.
 PAUSE = 0.02
 MANY_CALLS = 100_000
-SWIFT_MODULES = ["ElectClient", "Control", "ElectTypes", "Linux", "CLinux", "SystemPackage", "CSystem"]
+SWIFT_MANIFEST = """// swift-tools-version: 6.3
+import PackageDescription
+let package = Package(
+    name: "asker",
+    dependencies: [.package(name: "electd", path: "electd")],
+    targets: [.executableTarget(name: "asker", dependencies: [.product(name: "ElectClient", package: "electd")])]
+)
+"""
 
 Command = list[str | Path]
+
+
+def swift_program(package: Path, source: Path, tree: Path) -> Path:
+    """Builds the source as a user would, in a package that depends on the checkout."""
+    (package / "Sources/asker").mkdir(parents=True)
+    shutil.copy(source, package / "Sources/asker")
+    (package / "electd").symlink_to(tree.resolve())
+    (package / "Package.swift").write_text(SWIFT_MANIFEST)
+    products = package / ".build/release"
+    options = ["--package-path", package, "--product", "asker", "--static-swift-stdlib", "--build-system", "native"]
+    subprocess.check_call([ROOT / "Packaging/build.sh", products, *options], stdout=sys.stderr)
+    return products / "asker"
 
 
 def build(tree: Path, directory: Path) -> dict[str, Command]:
     sources = tree / TEST_PROGRAMS.relative_to(ROOT) / "asker"
     shutil.copytree(tree / "Clients/Node", directory / "node_modules/electd")
-    release = tree / ".build/release"
-    objects = [file for module in SWIFT_MODULES for file in release.glob(f"{module}.build/**/*.o")]
-    headers = ["Sources/Platform/CLinux/include", ".build/checkouts/swift-system/Sources/CSystem/include"]
-    imports = [f"-I{tree / folder}" for folder in (".build/release/Modules", *headers)]
-    swift = subprocess.check_output([ROOT / "Packaging/swift.sh"], text=True).strip()
-    compiler = [f"{swift}c", "-O", "-static-stdlib", *imports]
-    subprocess.check_call([*compiler, "-o", directory / "swift", sources / "main.swift", *objects])
     return {
         "Python": ["env", f"PYTHONPATH={tree}/Clients/Python", sys.executable, "-B", sources / "main.py"],
         "Go": installing.go_program(directory / "go", sources / "main.go", package=tree / "Clients/Go"),
         "Node": ["node", shutil.copy(sources / "main.mjs", directory)],
-        "Swift": [directory / "swift"],
+        "Swift": [swift_program(directory / "swift", sources / "main.swift", tree)],
     }
 
 

@@ -38,7 +38,7 @@ hand-over: $(DAEMON) $(VENV)/ready ## the time of a planned hand-over, beside et
 	@Packaging/need.sh python3 etcd-client etcd-server
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/hand_over.py $(AGAINST)
 
-queries: root $(DAEMON) $(VENV)/ready ## the time of each library's query for the leader; AGAINST=another checkout, after its `make build`
+queries: root $(DAEMON) $(VENV)/ready ## the time of each library's query for the leader; AGAINST=another checkout
 	@Packaging/need.sh golang-github-robfig-cron-dev golang-go nodejs strace util-linux
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/queries.py $(or $(AGAINST),.)
 

@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 #
-# Writes the documentation of ElectClient as web pages, from the modules of the debug build.
+# Writes the documentation of ElectClient as web pages, from the modules of `make client-library`.
 #
 #   Packaging/docs.sh [DIRECTORY]
 set -eu
@@ -15,9 +15,7 @@ trap 'rm -rf "$symbols" "$template"' EXIT
 cp -R "$bin/../share/docc/render/." "$template"
 export DOCC_HTML_DIR="$template"
 
-imports=$(Packaging/import-flags.sh)
-# shellcheck disable=SC2086
 "$bin/swift-symbolgraph-extract" -module-name ElectClient -minimum-access-level public \
-    -target "$(uname -m)-unknown-linux-gnu" $imports -output-dir "$symbols"
+    -target "$(uname -m)-unknown-linux-gnu" @.build/debug/ElectClient.flags -output-dir "$symbols"
 "$bin/docc" convert Sources/API/ElectClient/ElectClient.docc --warnings-as-errors \
     --additional-symbol-graph-dir "$symbols" --output-dir "${1:-dist/docs}"

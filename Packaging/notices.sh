@@ -26,6 +26,11 @@ versions() { # BUILD-DIRECTORY PACKAGE...
     done
 }
 
+# Searches all files of a package, because its next version may keep the code of other authors in another folder.
+stated() { # CHECKOUT PATTERN
+    grep -rhoIP --exclude-dir=.git "$2" "$1"
+}
+
 cat <<END
 The programs of electd contain the following code of other authors. Not every program contains all of it.
 
@@ -36,17 +41,15 @@ END
 
 title "Versions in electd, electctl and electsim"
 versions .build swift-argument-parser swift-system swift-crypto
-vendored=.build/checkouts/swift-crypto/Sources
-echo "  BoringSSL $(sed -n 's/.* at revision //p' $vendored/CCryptoBoringSSL/hash.txt)"
-echo "  XKCP $(sed -n '1s/.*-g\([0-9a-f]*\)).*/\1/p' $vendored/CXKCP/vendored-sources.txt)"
+echo "  BoringSSL $(stated .build/checkouts/swift-crypto 'derived from BoringSSL .* at revision \K\w+')"
+echo "  XKCP $(stated .build/checkouts/swift-crypto 'Vendored code from XKCP.*-g\K[0-9a-f]+')"
 echo "  $(getconf GNU_LIBC_VERSION)"
 echo "  libgcc and libstdc++ $(g++ -dumpfullversion)"
 
 if [ -x HTTP/.build/release/electd-http ]; then
     title "Versions in electd-http"
     versions HTTP/.build swift-argument-parser swift-system swift-nio swift-atomics swift-collections
-    headers=HTTP/.build/checkouts/swift-nio/Sources/CNIOLLHTTP/include
-    echo "  llhttp $(sed -n 's/^#define LLHTTP_VERSION_[A-Z]* //p' $headers/*.h | paste -sd .)"
+    echo "  llhttp $(stated HTTP/.build/checkouts/swift-nio '^#define LLHTTP_VERSION_[A-Z]+ \K\d+' | paste -sd .)"
 fi
 
 title "The runtime of Swift, Foundation and Dispatch: copyright Apple Inc. and the Swift project authors"
@@ -60,7 +63,7 @@ for package in .build/checkouts/swift-argument-parser .build/checkouts/swift-sys
 done
 
 title "BoringSSL with fiat-crypto (Apache-2.0) and XKCP (CC0-1.0), as parts of swift-crypto"
-grep -rh '^// Copyright' .build/checkouts/swift-crypto/Sources/CCryptoBoringSSL | cut -c4- | LC_ALL=C sort -u
+stated .build/checkouts/swift-crypto '^// \KCopyright(?!.*Apple Inc).*' | LC_ALL=C sort -u
 
 if [ -d HTTP/.build/checkouts/swift-nio ]; then
     for package in swift-nio swift-atomics swift-collections; do
@@ -69,5 +72,5 @@ if [ -d HTTP/.build/checkouts/swift-nio ]; then
     done
     cat HTTP/.build/checkouts/swift-nio/NOTICE.txt
     title "llhttp, as a part of swift-nio"
-    cat HTTP/.build/checkouts/swift-nio/Sources/CNIOLLHTTP/LICENSE
+    find HTTP/.build/checkouts/swift-nio -mindepth 2 -ipath '*llhttp*' -name 'LICENSE*' -exec cat {} +
 fi

@@ -13,15 +13,15 @@ import subprocess
 import pytest
 
 from harness.paths import ROOT
+from harness.swift_program import IMPORT_FLAGS
 
 RECORD = pathlib.Path(__file__).with_suffix(".txt")
 
 
 def public_names(directory):
     swift = subprocess.check_output([ROOT / "Packaging/swift.sh"], text=True).strip()
-    imports = subprocess.check_output([ROOT / "Packaging/import-flags.sh"], text=True).split()
     extract = pathlib.Path(swift).with_name("swift-symbolgraph-extract")
-    options = ["-target", f"{platform.machine()}-unknown-linux-gnu", "-skip-synthesized-members", *imports]
+    options = ["-target", f"{platform.machine()}-unknown-linux-gnu", "-skip-synthesized-members", IMPORT_FLAGS]
     for module in "ElectClient", "Control":
         subprocess.run([extract, "-module-name", module, "-output-dir", directory, *options], cwd=ROOT, check=True)
     symbols = [symbol for file in directory.glob("*.json") for symbol in json.loads(file.read_text())["symbols"]]
