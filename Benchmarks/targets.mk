@@ -42,6 +42,11 @@ queries: root $(DAEMON) $(VENV)/ready ## the time of each library's query for th
 	@Packaging/need.sh golang-github-robfig-cron-dev golang-go nodejs strace util-linux
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/queries.py $(or $(AGAINST),.)
 
+# The cases unpack the servers.
+fence: root $(DAEMON) $(VENV)/ready ## a leader's transactions a second on PostgreSQL and MariaDB, with and without the SQL fence
+	Tests/Interop/run.sh -k sql_fence_lets_transactions_run_side_by_side
+	@SERVERS=$(CURDIR)/.build-outside $(PYTHON) Benchmarks/fence.py
+
 pacemaker: root deb $(VENV)/ready ## a client's time without an answer when nginx or its host fails, beside Pacemaker; ROUNDS=7
 	@Packaging/need.sh $(LAB_NEEDS)
 	$(PYTHON) Benchmarks/pacemaker.py $(or $(ROUNDS),7)

@@ -15,7 +15,7 @@ import pytest
 
 from harness import pages
 from harness.hosts import Cluster
-from harness.interop.databases import DatabaseError, MariaDB, PgBouncer, PostgreSQL, SQLite, printed
+from harness.interop.databases import BOOKING, DatabaseError, MariaDB, PgBouncer, PostgreSQL, SQLite, printed
 from harness.interop.servers import SERVERS, running
 from harness.machine import Network
 from harness.waiting import eventually
@@ -26,6 +26,8 @@ LONGEST_WAIT = 15
 
 DATABASE_SERVERS = [PostgreSQL, MariaDB]
 DATABASES = [*DATABASE_SERVERS, SQLite]
+# How the leader fails, and what its transaction is doing then.
+FAILURES = [(failure, moment) for failure in ("cut", "freeze") for moment in ("idle", "reading", "committing")]
 
 
 @pytest.fixture
@@ -57,10 +59,10 @@ def frozen(process):
 
 
 @contextlib.contextmanager
-def waiting_write(connection, epoch, seconds):
+def waiting_write(connection, epoch, seconds, note="new"):
     """Checks that a write waits for so long, and that it succeeds once the block has removed the cause."""
     with concurrent.futures.ThreadPoolExecutor() as threads:
-        write = threads.submit(connection.write, epoch, "new")
+        write = threads.submit(connection.write, epoch, note)
         assert not concurrent.futures.wait([write], seconds).done, "the successor does not wait"
         yield
         assert write.result()
@@ -97,6 +99,55 @@ def sql_fence_closes_before_the_first_read(database):
     assert database.results() == [(7, "1"), (8, "2")]
 
 
+@pytest.mark.case
+@pytest.mark.ci
+@pytest.mark.parametrize("kind", DATABASE_SERVERS)
+def sql_fence_lets_transactions_run_side_by_side(database):
+    """an open transaction delays neither its own leader nor the successor, and cannot commit after the successor"""
+    slow, quick = database.connect(), database.connect()
+    assert quick.write(7)
+    for epoch, is_committed in (7, True), (8, False):
+        slow.begin()
+        slow.insert(7, "slow")
+        assert quick.write(epoch, "quick")
+        assert slow.commit(7) == is_committed
+    assert database.results() == [(7, "slow"), (7, "quick"), (8, "quick")]
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("kind", DATABASES)
+def sql_fence_makes_the_successor_wait_for_a_commit(database):
+    """the successor's first pass waits for a transaction that has passed the fence, and so sees its writes"""
+    old = database.connect()
+    old.begin()
+    old.insert(7, "just in time")
+    assert old.passes(7)
+    with waiting_write(database.connect(), 8, seconds=1, note=None):
+        old.run("COMMIT")
+    assert database.results() == [(7, "just in time")]
+
+
+@pytest.mark.case
+@pytest.mark.parametrize(
+    ("kind", "setting", "error"),
+    [
+        (PostgreSQL, "SET default_transaction_isolation = 'repeatable read'", "could not serialize"),
+        (MariaDB, "SET innodb_snapshot_isolation = ON", "Record has changed"),
+    ],
+)
+def sql_fence_under_repeatable_read(database, setting, error):
+    """as the manual warns, a transaction fails if another has committed meanwhile, and succeeds when it is repeated"""
+    slow = database.connect()
+    slow.run(setting)
+    slow.begin()
+    slow.run("SELECT * FROM results")
+    assert database.connect().write(7, "quick")
+    with pytest.raises(DatabaseError, match=error):
+        slow.commit(7)
+    slow.run("ROLLBACK")
+    assert slow.write(7, "repeated")
+
+
 def commit_implicitly(database, leader):
     leader.run("TRUNCATE results")
 
@@ -121,7 +172,8 @@ def lose_a_deadlock(database, leader):
 def sql_fence_outlasts_its_transaction(database, end_early):
     """MariaDB ends the leader's transaction, but the leader carries on after its successor has written"""
     old = database.connect()
-    assert old.begin(7)
+    assert old.write(7)
+    old.begin()
     end_early(database, old)
     assert database.connect().write(8, "new")
     old.insert(7, "late")
@@ -147,7 +199,8 @@ def sql_fence_keeps_a_healthy_connection(database):
     resting = database.connect()
     assert resting.write(7, "before the rest")
     busy = database.connect()
-    assert busy.begin(7)
+    busy.begin()
+    busy.run(BOOKING)
     busy.run(f"SELECT {database.sleep}({TIMEOUT + 3})")
     busy.insert(7, "slow")
     assert busy.commit(7)
@@ -188,20 +241,25 @@ def sql_fence_refuses_a_deposed_leader(database, cluster):
 @pytest.mark.case
 @pytest.mark.example("electd.7", "-- PostgreSQL")
 @pytest.mark.parametrize("kind", [PostgreSQL])
-@pytest.mark.parametrize(
-    ("failure", "moment"),
-    [("cut", "idle"), ("cut", "reading"), ("cut", "copying"), ("freeze", "idle"), ("freeze", "reading")],
-)
+@pytest.mark.parametrize(("failure", "moment"), [*FAILURES, ("cut", "copying")])
 def sql_fence_frees_the_successor_on_postgresql(database, cluster, network, failure, moment):
     """the leader fails inside a transaction: its successor soon writes, and its own write never arrives"""
     fail_inside_a_transaction(database, cluster, network, failure, moment)
 
 
 @pytest.mark.case
+@pytest.mark.example("electd.7", "; PgBouncer")
+@pytest.mark.parametrize("kind", [PgBouncer])
+@pytest.mark.parametrize(("failure", "moment"), [*FAILURES, ("cut", "copying")])
+def sql_fence_frees_the_successor_behind_pgbouncer(database, cluster, network, failure, moment):
+    """the leader fails inside a transaction through a pooler, whose own connection to the database stays alive"""
+    fail_inside_a_transaction(database, cluster, network, failure, moment)
+
+
+@pytest.mark.case
 @pytest.mark.example("electd.7", "-- MariaDB")
 @pytest.mark.parametrize("kind", [MariaDB])
-@pytest.mark.parametrize("failure", ["cut", "freeze"])
-@pytest.mark.parametrize("moment", ["idle", "reading"])
+@pytest.mark.parametrize(("failure", "moment"), FAILURES)
 def sql_fence_frees_the_successor_on_mariadb(database, cluster, network, failure, moment):
     """the leader fails inside a transaction: its successor soon writes, and its own write never arrives"""
     fail_inside_a_transaction(database, cluster, network, failure, moment)
@@ -212,9 +270,12 @@ def fail_inside_a_transaction(database, cluster, network, failure, moment):
     index = cluster.hosts.index(leader)
     epoch = leader.page().epoch
     old = database.connect(network.inside[index])
-    assert old.begin(epoch)
+    old.begin()
+    old.run(BOOKING)
     old.insert(epoch, "unfinished")
-    if moment == "reading":
+    if moment == "committing":
+        assert old.passes(epoch)
+    elif moment == "reading":
         old.send(database.large_query)
         eventually("the query runs", lambda: database.is_running(database.large_query))
     elif moment == "copying":
@@ -231,6 +292,7 @@ def fail_inside_a_transaction(database, cluster, network, failure, moment):
         successor = cluster.agreed(cluster.others(leader), above=epoch)
         new_epoch = successor.page().epoch
         new = database.connect(network.inside[cluster.hosts.index(successor)])
+        assert new.write(new_epoch)
         assert new.write(new_epoch, "new")
         waited = time.monotonic() - failed_at
     print(f"   the successor has written after {waited:.1f} s", flush=True)
@@ -295,7 +357,8 @@ def sql_fence_frees_the_successor_of_a_pool(database, network, kind, failure):
 def sql_fence_waits_for_a_frozen_copy(database):
     """no timeout ends a client that freezes during COPY, but pg_terminate_backend does"""
     old = database.connect()
-    assert old.begin(7)
+    old.begin()
+    old.run(BOOKING)
     old.run("COPY results (epoch) FROM STDIN")
     with frozen(old.process), waiting_write(database.connect(), 8, seconds=TIMEOUT + 3):
         database.ask("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE query LIKE 'COPY%'")
@@ -310,7 +373,8 @@ def sql_fence_ends_a_refused_transaction(database):
     assert new.write(8, "first")
     old = database.connect()
     old.run(re.search(r"`(SET idle_readonly_.*?)`", pages.read("electd.7"))[1])
-    assert not old.begin(7)
+    old.begin()
+    assert not old.passes(7)
     with frozen(old.process):
         assert new.write(8, "second")
 
@@ -320,7 +384,7 @@ def sql_fence_ends_a_refused_transaction(database):
 def sql_fence_waits_for_a_frozen_process(database):
     """SQLite keeps the lock of a writer that freezes inside a transaction, and drops its write when it is killed"""
     old = database.connect()
-    assert old.begin(7)
+    old.begin()
     old.insert(7, "unfinished")
     with frozen(old.process), waiting_write(database.connect(), 8, seconds=2):
         old.process.kill()
@@ -406,6 +470,7 @@ class Worker(threading.Thread):
                     time.sleep(0.002)
                     continue
                 last = epoch
+                self._connection.write(epoch)
                 while not self.is_done and self._write(epoch):
                     time.sleep(0.002)
         except Exception as error:  # the test checks it at the end

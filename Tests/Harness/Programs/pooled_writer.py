@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Repeats one transaction in several threads, through SQLAlchemy's default pool, until the fence refuses it.
 
-The argument is a JSON object with the database's `url`, the `setup` of each connection, the statements of the `work`,
-the `epoch`, and the number of `threads`.
+The argument is a JSON object with the database's `url`, the `setup` of each connection, the statements `insert` and
+`fence`, the `epoch`, and the number of `threads`.
 """
 
 import json
@@ -23,17 +23,25 @@ def set_up(connection: Any, _: Any) -> None:
         connection.cursor().execute(statement)
 
 
-def write() -> None:
+def commit(*statements: str) -> None:
+    """Runs the statements and then the fence, and repeats the whole transaction after an error."""
     while True:
         try:
             with engine.begin() as connection:
-                for statement in task["work"]:
+                for statement in [*statements, task["fence"]]:
                     if connection.execute(sqlalchemy.text(statement), {"epoch": task["epoch"]}).rowcount == 0:
                         sys.exit("a newer leader has passed the fence")
-                    time.sleep(0.01)  # the application's own work
+                time.sleep(0.01)  # a slow network, so that the other threads queue up behind the fence
+            return
         except sqlalchemy.exc.DBAPIError as error:
             print(error.orig, file=sys.stderr)
 
 
+def write() -> None:
+    while True:
+        commit(task["insert"])
+
+
+commit()
 for _ in range(task["threads"]):
     threading.Thread(target=write).start()

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """One connection to a database through its usual driver, as a process that a case can freeze, kill or cut off.
 
-    sql_client.py postgresql|mariadb|sqlite ADDRESS
+    sql_client.py postgresql|pgbouncer|mariadb|sqlite ADDRESS
 
 Each line of the input is a statement as a JSON string, and is answered with one line of JSON. The driver begins no
 transaction by itself, so the database gets exactly the statements of the input.
@@ -28,10 +28,11 @@ class UnfinishedRows:
 
 
 def connect(kind, address):
-    if kind == "postgresql":
+    if kind in ("postgresql", "pgbouncer"):
         import psycopg2
 
-        connection = psycopg2.connect(host=address, user="job", dbname="postgres")
+        port = 6432 if kind == "pgbouncer" else 5432
+        connection = psycopg2.connect(host=address, port=port, user="job", dbname="postgres")
         connection.autocommit = True
         return connection
     if kind == "mariadb":

@@ -18,6 +18,9 @@ from harness.waiting import PATIENCE, eventually
 NOBODY = 65534
 AS_NOBODY = ["setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups"]
 
+# A write that every leader needs the same row for.
+BOOKING = "UPDATE account SET balance = balance + 1"
+
 
 class DatabaseError(Exception):
     """The driver has reported an error, such as a lost connection."""
@@ -41,7 +44,6 @@ class Connection:
         # The drivers are Debian's, so they belong to Debian's Python.
         words = [*inside, "/usr/bin/python3", "-B", TEST_PROGRAMS / "sql_client.py", kind, address]
         self.process = subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
-        self._needs_second_update = kind == "mariadb"
 
     def __enter__(self):
         return self
@@ -65,47 +67,46 @@ class Connection:
         self.send(statement)
         return self._answer()
 
-    def _passes(self, fence, epoch):
+    def begin(self):
+        self.run(printed("BEGIN;")[0])
+
+    def insert(self, epoch, note):
+        self.run(f"INSERT INTO results (epoch, note) VALUES ({epoch}, '{note}')")
+
+    def passes(self, epoch):
+        """Runs the printed update, and returns whether the fence accepts the epoch."""
+        _, fence, _ = printed("BEGIN;")
         return self.run(fence.replace(":epoch", str(epoch)))["count"] > 0
 
-    def begin(self, epoch):
-        """Runs the printed transaction up to the place of the writes. Returns whether the fence accepts the epoch."""
-        begin, fence, _, _ = printed("BEGIN;")
+    def commit(self, epoch):
+        """Runs the rest of the printed transaction. Returns whether it was committed."""
+        is_accepted = self.passes(epoch)
+        self.run(printed("BEGIN;")[-1] if is_accepted else "ROLLBACK")
+        return is_accepted
+
+    def write(self, epoch, note=None):
+        """Runs the whole transaction, with a booking if there is a note. Returns whether it was committed."""
         while True:
-            self.run(begin)
+            self.begin()
             try:
-                return self._passes(fence, epoch)
+                if note is not None:
+                    self.run(BOOKING)
+                    self.insert(epoch, note)
+                return self.commit(epoch)
             except DatabaseError as error:
                 if not is_lock_timeout(error):
                     raise
                 self.run("ROLLBACK")
 
-    def insert(self, epoch, note):
-        self.run(f"INSERT INTO results (epoch, note) VALUES ({epoch}, '{note}')")
-
-    def commit(self, epoch):
-        """Runs the rest of the printed transaction. Returns whether the fence still accepts the epoch."""
-        _, _, fence, commit = printed("BEGIN;")
-        is_accepted = not self._needs_second_update or self._passes(fence, epoch)
-        self.run(commit if is_accepted else "ROLLBACK")
-        return is_accepted
-
-    def write(self, epoch, note=None):
-        """Runs the whole transaction, with a write if there is a note. Returns whether it was committed."""
-        if not self.begin(epoch):
-            self.run("ROLLBACK")
-            return False
-        if note is not None:
-            self.insert(epoch, note)
-        return self.commit(epoch)
-
 
 class Database:
-    """A database on the last host of a network, with the fence and a table `results`."""
+    """A database on the last host of a network, with the fence and the tables `results` and `account`."""
 
     # The beginnings of the printed settings: those to run once, and those for each connection.
     role_settings = None
     connection_settings = None
+    # How a writer connects, if not as the owner does.
+    writer_kind = None
 
     def __init__(self, directory, network):
         self.directory = directory / "database"
@@ -125,6 +126,8 @@ class Database:
             for statement in printed(self.role_settings) if self.role_settings else []:
                 self.ask(statement)
             self.ask(f"CREATE TABLE results (id {self.serial} PRIMARY KEY, epoch bigint, note text)")
+            self.ask("CREATE TABLE account (id integer PRIMARY KEY, balance bigint)")
+            self.ask("INSERT INTO account VALUES (1, 0)")
         except BaseException:
             self._stack.close()
             raise
@@ -141,7 +144,8 @@ class Database:
 
     def connect(self, inside=None):
         """A writer's connection with the printed settings, from the host that `inside` enters."""
-        connection = self._stack.enter_context(Connection(self.kind, self.address, inside or self.inside))
+        kind = self.writer_kind or self.kind
+        connection = self._stack.enter_context(Connection(kind, self.address, inside or self.inside))
         for statement in self._connection_setup():
             connection.run(statement)
         return connection
@@ -152,9 +156,9 @@ class Database:
     @contextlib.contextmanager
     def pooled_writer(self, inside, epoch, threads):
         """An application whose threads run the printed transaction again and again, through SQLAlchemy's pool."""
-        _, first, second, _ = printed("BEGIN;")
-        work = [first, "INSERT INTO results (epoch, note) VALUES (:epoch, 'pooled')", second]
-        task = {"url": self.url, "setup": self._connection_setup(), "work": work, "epoch": epoch, "threads": threads}
+        _, fence, _ = printed("BEGIN;")
+        work = {"insert": "INSERT INTO results (epoch, note) VALUES (:epoch, 'pooled')", "fence": fence}
+        task = {"url": self.url, "setup": self._connection_setup(), **work, "epoch": epoch, "threads": threads}
         words = [*inside, "/usr/bin/python3", "-B", TEST_PROGRAMS / "pooled_writer.py", json.dumps(task)]
         with running(*words, log=self.log.with_name("writers.log")) as process:
             try:
@@ -182,7 +186,7 @@ class PostgreSQL(Database):
         programs = next(SERVERS.glob("usr/lib/postgresql/*/bin"))
         data = self.directory / "data"
         command(*AS_NOBODY, str(programs / "initdb"), "-D", str(data), "-A", "trust", "-U", "job", "--no-sync")
-        (data / "pg_hba.conf").write_text("host all all samenet trust\n")
+        (data / "pg_hba.conf").write_text("local all all trust\nhost all all samenet trust\n")
         options = ["-D", data, "-k", self.directory, "-h", self.address]
         server = self._serve(programs / "postgres", *options, ready="ready to accept connections")
         # After SIGTERM, the server would wait for its clients.
@@ -200,8 +204,10 @@ class PostgreSQL(Database):
 
 
 class PgBouncer(PostgreSQL):
-    """PostgreSQL, which pooled writers reach through PgBouncer in transaction mode."""
+    """PostgreSQL, which the writers reach through PgBouncer in transaction mode."""
 
+    # The owner's connection bypasses the pooler, whose connections a frozen writer can use up.
+    writer_kind = "pgbouncer"
     SERVER_CONNECTIONS = 3
 
     def _start(self):
@@ -209,7 +215,8 @@ class PgBouncer(PostgreSQL):
         (self.directory / "users").write_text('"job" ""\n')
         lines = [
             "[databases]",
-            f"postgres = host={self.address}",
+            # No timeout of TCP applies to a Unix socket, so only the pooler can notice a dead leader.
+            f"postgres = host={self.directory}",
             "[pgbouncer]",
             f"listen_addr = {self.address}",
             "unix_socket_dir =",
@@ -219,6 +226,7 @@ class PgBouncer(PostgreSQL):
             f"default_pool_size = {self.SERVER_CONNECTIONS}",
             # The pooler keeps replacing its connections, which would lose any setting that a client had made.
             "server_lifetime = 0",
+            pages.example("electd.7", "; PgBouncer"),
         ]
         (self.directory / "pgbouncer.ini").write_text("\n".join(lines) + "\n")
         self._serve(SERVERS / "usr/sbin/pgbouncer", self.directory / "pgbouncer.ini", ready="process up")
@@ -252,7 +260,8 @@ class MariaDB(Database):
         return (statement,) in self.ask("SELECT info FROM information_schema.processlist")
 
     def holders_and_waiters(self):
-        counts = "count(IF(trx_rows_modified > 0, 1, NULL)), count(IF(trx_state = 'LOCK WAIT', 1, NULL))"
+        waits = "trx_state = 'LOCK WAIT'"
+        counts = f"count(IF(trx_rows_modified > 0 AND NOT {waits}, 1, NULL)), count(IF({waits}, 1, NULL))"
         return self.ask(f"SELECT {counts} FROM information_schema.innodb_trx")[0]
 
 
