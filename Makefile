@@ -169,9 +169,6 @@ any-order: needs ## call the steps of SafetyCore in any order, in WORLDS=8000 wo
 	WORLDS=$(or $(WORLDS),8000) SEED=$(or $(SEED),1) $$(Tests/Harness/test-programs.sh .build-any-order/release) \
 		--testing-library swift-testing --filter AnyOrderTests
 
-explore: release-electsim ## visit every state of small worlds
-	.build/release/electsim explore
-
 placements: release-placements ## for any three hosts, the job's moves must end on one that can run it
 	.build/release/placements
 
@@ -186,7 +183,7 @@ model-small: release-electsim ## search the TLA+ model in small worlds, and chec
 	@Tests/Formal/Model/check.sh mutations quick
 	@Tests/Formal/Model/check.sh traces
 
-exhaustive: explore placements model-small ## the searches of small worlds, which take too long for .ci/run
+exhaustive: placements model-small ## the searches of small worlds, which take too long for .ci/run
 
 model: model-small ## take each rule out of the model in turn, then search those worlds with all rules (hours)
 	@EVERY=1 SEEDS=200 Tests/Formal/Model/check.sh traces

@@ -44,7 +44,7 @@ def options_of_the_services(name, tmp_path):
 @pytest.mark.case
 def options_of_electsim():
     """the manual has the one command of electsim that operators need, and leaves the others to --help"""
-    for_developers = ["run", "replay", "shrink", "explore", "scenario", "list"]
+    for_developers = ["run", "replay", "shrink", "scenario", "list"]
     assert options.differences(f"{PROGRAMS}/electsim", pages.read("electsim.1"), omitted=for_developers) == []
 
 

@@ -66,7 +66,7 @@ public enum LocalRequest: Hashable, Sendable {
     /// The caller of this command has stopped waiting, so report its outcome so far at once.
     case abandon(RequestID)
     /// Replaces the whole list of members, subject to the checks that apply to every command. Only
-    /// the explorer and the simulator use it.
+    /// the stories and the simulator use it.
     case members([MemberEntry], id: RequestID)
     /// Whether programs hold this host's leadership, and the hints that it sends to the others.
     case report(LocalJob)

@@ -150,16 +150,4 @@ struct Liveness: Hashable, Sendable {
             silentSince = heardAt
         }
     }
-
-    /// For the explorer, only whether a peer was heard matters. `.never` is a time that stays recent.
-    mutating func forgetIncidentals() {
-        aliveAt = nil
-        heardOnlyHereSince = nil
-        silentSince = nil
-        downSince = nil
-        stoppedAt = nil
-        if heardAt != nil { heardAt = .never }
-        if reportedAt != nil { reportedAt = .never }
-        if heardInOtherClusterAt != nil { heardInOtherClusterAt = .never }
-    }
 }

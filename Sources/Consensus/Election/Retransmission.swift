@@ -99,21 +99,11 @@ struct Retransmission: Hashable, Sendable {
     mutating func dropExhausted(keepingHello: Bool) {
         pending.removeAll { $0.isExhausted && !(keepingHello && $0.kind == .hello) }
     }
-
-    mutating func forgetIncidentals() {
-        roundTrip = RoundTrip()
-        stopResending(.hello)
-        for index in pending.indices {
-            pending[index].due = .never
-            pending[index].envelope.forgetIncidentals()
-        }
-        pending.sort { $0.kind < $1.kind }
-    }
 }
 
 /// A request that is sent again, unchanged, until it is answered or no longer needed.
 struct PendingRequest: Hashable, Sendable {
-    enum Kind: Hashable, Comparable, Sendable {
+    enum Kind: Hashable, Sendable {
         case hello, canvass, prepare, accept, release, decided, ask, join
         case inventory(Inventory.Topic)
 

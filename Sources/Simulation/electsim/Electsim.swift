@@ -4,7 +4,7 @@ import ArgumentParser
 import Control
 import Glibc
 
-/// The command line of the simulator, the explorer and the scenarios.
+/// The command line of the simulator and the scenarios.
 @main
 struct Electsim: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -14,7 +14,7 @@ struct Electsim: ParsableCommand {
         version: Release.version,
         subcommands: [
             RunCommand.self, ReplayCommand.self, ShrinkCommand.self, ScenarioCommand.self,
-            ExploreCommand.self, ListCommand.self, ShapeCommand.self,
+            ListCommand.self, ShapeCommand.self,
         ]
     )
 

@@ -26,5 +26,5 @@ echo 'race:*YTXEfU_' >"$known/thread"
 # of each function that takes any generator.
 echo 'race_top:*SGRz*' >>"$known/thread"
 # These modules have one thread. `unwritable` limits the size of files, and the sanitizer needs large ones.
-skipped='PaxosTests|ElectionTests|SessionTests|ScenariosTests|SimulatorTests|ExplorerTests|ElectsimTests|unwritable'
+skipped='PaxosTests|ElectionTests|SessionTests|ScenariosTests|SimulatorTests|ElectsimTests|unwritable'
 SKIP=$skipped TSAN_OPTIONS=suppressions=$known/thread test_with thread

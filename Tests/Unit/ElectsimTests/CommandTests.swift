@@ -24,7 +24,7 @@ func electsim(_ arguments: String) throws -> [String] {
         arguments: [
             "walk", "run", "run --seeds 9..3", "replay", "replay 1 --nodes 16",
             "replay 1 --only rain.1", "replay 1 --tla trace.txt", "shrink 1 --tries 0",
-            "explore nowhere", "scenario nowhere", "replay 1 --plan saved --profile calm",
+            "scenario nowhere", "replay 1 --plan saved --profile calm",
         ]
     )
     func usage(arguments: String) throws {

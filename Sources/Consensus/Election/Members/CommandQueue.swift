@@ -154,11 +154,6 @@ struct CommandQueue: Hashable, Sendable {
         for index in waiting.indices { waiting[index].abortedHandover = why }
     }
 
-    mutating func forgetIncidentals() {
-        for index in waiting.indices { waiting[index].deadline = .zero }
-        for index in verdicts.indices { verdicts[index].time = .zero }
-    }
-
     /// Empties the queue when this host gives up its ballots, and returns the commands that still
     /// need an answer.
     mutating func removeAll() -> [QueuedCommand] {

@@ -97,11 +97,4 @@ struct CopyDetector: Hashable, Sendable {
         else { return nil }
         return .olderImageOf(node, told: writeNumber, own: hello.writeNumber)
     }
-
-    mutating func forgetIncidentals() {
-        runSince = .zero
-        session = .zero
-        writeHeardAt = .zero
-        helloSessionStart = .zero
-    }
 }

@@ -6,6 +6,4 @@ struct JobTracking: Hashable, Sendable {
     var report = OwnReport()
     var misses = MissedRenewals()
     var indirectMoves = IndirectMoves()
-
-    mutating func forgetIncidentals() { misses = MissedRenewals() }
 }
