@@ -15,7 +15,7 @@ import pytest
 
 from harness import options, pages
 from harness.electctl import alone, configure, does, on_terminal
-from harness.hosts import LONG_LEASE, Cluster, free_ports
+from harness.hosts import LONG_LEASE, Cluster, free_ports, loopback
 from harness.paths import PROGRAMS, ROOT
 from harness.setting_up import new_hosts, run, start
 from harness.waiting import PATIENCE, eventually
@@ -154,6 +154,21 @@ def log_has_times():
         line = f"{PROGRAMS}/electd --config {host.directory}/none"
         assert re.match(r"\S+\.\d{3}Z electd: ", subprocess.getoutput(f"{shlex.join(on_terminal(line))} </dev/null"))
         assert subprocess.getoutput(line).startswith("electd: ")
+
+
+@pytest.mark.case
+def only_the_journal_gets_priorities():
+    """a terminal that was started from a systemd session has $JOURNAL_STREAM too, but it names another stream"""
+    with Cluster(PROGRAMS, loopback(1), election=LONG_LEASE) as cluster:
+        (host,) = cluster.hosts
+        host.inside = ["sh", "-c", 'JOURNAL_STREAM=$(stat -Lc %d:%i /proc/$$/fd/2) exec "$@"', "sh"]
+        cluster.start()
+        host.logs("<6>started: ")
+        host.logs("<5>leader elected: n1 (this host), ")
+        host.kill()
+        host.inside = ["env", "JOURNAL_STREAM=1:1"]
+        host.start()
+        host.logs("electd: started: ")
 
 
 @pytest.mark.case

@@ -2,14 +2,16 @@
 """A disk that fails must cost no state and no key. strace makes single system calls of a program return EIO."""
 
 import hashlib
+import resource
 import shutil
 import subprocess
 
 import pytest
 
 from harness.electctl import does, findings
-from harness.hosts import LONG_LEASE, Cluster, free_ports
+from harness.hosts import EXPIRING_LEASE, LONG_LEASE, Cluster, free_ports
 from harness.injection import injecting
+from harness.lease_page import LEADER
 from harness.paths import PROGRAMS
 from harness.waiting import PATIENCE, eventually
 
@@ -165,6 +167,25 @@ def failed_rotation_loses_no_key(cluster):
     assert "cluster.key.next" in does(host, "key", "rotate", status=5)
     does(host, "key", "rotate", "--force")
     assert contents(cluster.directory) == {"cluster.key": new}
+
+
+@pytest.mark.case
+def failed_write_ends_the_leader():
+    """it withdraws its answer and exits with 1, and another host leads"""
+    with Cluster(PROGRAMS, election=EXPIRING_LEASE) as cluster:
+        for host in cluster.hosts:
+            # A write beyond the limit must fail instead of raising a signal, and the journal must have no limit.
+            host.inside = ["bash", "-c", 'trap "" XFSZ; exec "$@" 2> >(cat >&2)', "bash"]
+        full = cluster.start()
+        epoch = full.page().epoch
+        resource.prlimit(full.process.pid, resource.RLIMIT_FSIZE, (0, 0))
+        successor = cluster.others(full)[0]
+        # The next decree has to be written.
+        successor.electctl("transfer", "--to", successor.name)
+        assert full.ended() == 1 and full.page().answer != LEADER
+        full.logs("cannot write the record")
+        full.logs("this host no longer votes")
+        assert cluster.agreed(cluster.others(full), above=epoch) is not full
 
 
 @pytest.mark.case

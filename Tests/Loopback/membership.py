@@ -6,7 +6,7 @@ import json
 import pytest
 
 from harness.electctl import does
-from harness.hosts import LONG_LEASE, Cluster, free_ports
+from harness.hosts import LONG_LEASE, Cluster, loopback
 from harness.membership import Readers, count, found, join, wait_for
 from harness.paths import PROGRAMS
 from harness.waiting import eventually
@@ -17,7 +17,7 @@ ELECTION = "Lease=10s\nHeartbeat=400ms\nMaxVoters=7"
 
 
 def blank_hosts(size):
-    return Cluster(PROGRAMS, [f"127.0.0.1:{port}" for port in free_ports(size)], election=ELECTION)
+    return Cluster(PROGRAMS, loopback(size), election=ELECTION)
 
 
 @pytest.mark.case

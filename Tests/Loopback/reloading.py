@@ -79,8 +79,23 @@ def another_name_is_refused(host: Host) -> None:
         configure(host, f"Name={name}\n", "Name=other\n")
         is_accepted, said = reload(host)
         assert not is_accepted and "is other" in said, said
+        assert name == "test" or "and this host is n1: put that name back" in said, said
         configure(host, "Name=other\n", f"Name={name}\n")
         assert reload(host)[0]
+
+
+@pytest.mark.case
+def mistake_is_not_applied(host: Host) -> None:
+    """a reload names the line of a mistake, or a key that needs a restart, and the host keeps leading"""
+    append(host, "[Node]\nPrioritiy=0")
+    is_accepted, said = reload(host)
+    line = len(host.configuration.read_text().splitlines())
+    assert not is_accepted and "the old one stays in force" in said, said
+    assert f"{host.configuration}:{line}: " in said, said
+    configure(host, "[Node]\nPrioritiy=0", "[Paths]\nState=/x")
+    host.send(signal.SIGHUP)
+    host.logs("restart electd to apply the change of Paths.State")
+    assert does(host, "leader", "--print", "name,epoch") == "n1 1"
 
 
 @pytest.mark.case

@@ -21,6 +21,8 @@ from harness.waiting import PATIENCE, eventually
 # Joins and commands wait for heartbeats, which therefore stay frequent.
 LONG_LEASE = "Lease=10s\nHeartbeat=100ms"
 EXPIRING_LEASE = "Lease=2s\nHeartbeat=100ms"
+# Only for a test that passes however often the leader changes.
+SHORTEST_LEASE = "Lease=100ms\nHeartbeat=20ms"
 
 
 def journals(directory):
@@ -101,6 +103,16 @@ class Host:
                 stdout=journal,
                 stderr=journal,
             )
+
+    def start_and_wait(self) -> None:
+        """Starts the daemon, and returns once its socket is open."""
+        starts = self.journal.count("started: ")
+        self.start()
+        eventually(f"{self.name} starts", lambda: self.journal.count("started: ") > starts)
+
+    def logs(self, text: str) -> None:
+        """Waits until the journal has this text."""
+        eventually(f"{self.name} logs '{text}'", lambda: text in self.journal)
 
     def send(self, number):
         """Sends a signal. Returns the time just before."""
@@ -225,6 +237,11 @@ def reserve_ports():
 
 
 reserved_ports = reserve_ports()
+
+
+def loopback(count: int) -> list[str]:
+    """The endpoints for a cluster of this many hosts."""
+    return [f"127.0.0.1:{port}" for port in free_ports(count)]
 
 
 def free_ports(count):

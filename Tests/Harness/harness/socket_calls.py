@@ -11,6 +11,11 @@ def status(host):
     return call(host, "GetStatus")["parameters"]["status"]
 
 
+def answer(host):
+    """What this host says about the leader."""
+    return call(host, "GetLeader")["parameters"]
+
+
 def names(host):
     return [member["name"] for member in status(host)["members"]]
 

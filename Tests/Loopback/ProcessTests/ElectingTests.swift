@@ -7,6 +7,9 @@ import Glibc
 import Linux
 import Testing
 
+/// The Swift client with real daemons, and a failover, so that `swift test` and the sanitizers run
+/// the programs too. All other tests of the programs are the Python cases beside this directory.
+///
 /// This suite contains all suites with processes, so that one process runs them in turn.
 @Suite(
     "electd, as processes on one machine",
@@ -20,22 +23,6 @@ struct ProcessTests {}
 extension ProcessTests {
     @Suite("elections", .serialized)
     struct Electing {
-        @Test("three hosts prepared with the same list elect a leader with epoch 1")
-        func three() throws {
-            let cluster = try Cluster()
-            let leader = try cluster.startAll()
-            #expect(leader.epoch == 1)
-            let statuses = try cluster.hosts.map { try $0.status() }
-            for status in statuses {
-                #expect(status.cluster == "test")
-                #expect(status.clusterID == statuses[0].clusterID)
-                #expect(status.members.map(\.name) == ["n1", "n2", "n3"])
-                #expect(status.quorum.needed == 2)
-                #expect(status.members.filter(\.leader).map(\.name) == [leader.leader])
-            }
-            #expect(statuses.count { $0.answer.role == .leader } == 1)
-        }
-
         @Test("when the leader is killed, another host leads after its lease, with a higher epoch")
         func kill() throws {
             let cluster = try Cluster(lease: .expiring)
@@ -68,6 +55,8 @@ extension ProcessTests {
             }
             #expect(before.answer.role == .leader)
             var page = try LeasePageReader(path: stopped.page)
+            let lease = page.lease()
+            #expect(lease?.epoch == old.epoch)
 
             stopped.program?.send(SIGSTOP)
             let others = cluster.hosts.filter { $0.name != stopped.name }
@@ -92,64 +81,6 @@ extension ProcessTests {
                 }
             }
             #expect(said.first == .unsure)
-        }
-
-        @Test("a program that asked while the leader was stopped does not hear that it leads")
-        func askedWhileStopped() throws {
-            let cluster = try Cluster(lease: .expiring)
-            let old = try cluster.startAll()
-            let stopped = try cluster[old.leader ?? ""]
-            let early = try Caller(stopped.socket)
-            early.send(Call(.getLeader).bytes())
-            #expect(early.readReply().contains("\"role\":\"leader\""))
-
-            stopped.program?.send(SIGSTOP)
-            // The call waits in the socket, and the lease expires meanwhile.
-            early.send(Call(.getLeader).bytes())
-            let late = try Caller(stopped.socket)
-            late.send(Call(.getLeader).bytes())
-            for host in cluster.hosts where host.name != stopped.name {
-                #expect(try host.waitForLeader(after: old.epoch).leader != old.leader)
-            }
-
-            stopped.program?.send(SIGCONT)
-            // Datagrams go before calls, so a busy host may already follow the new leader.
-            for reply in [early.readReply(), late.readReply()] {
-                #expect(
-                    reply.contains(#""role":"unsure""#) || reply.contains(#""role":"follower""#)
-                )
-                #expect(!reply.contains(#""leader":"\#(stopped.name)""#))
-            }
-        }
-
-        @Test("a leader that gets SIGTERM hands over at once, and exits with 0")
-        func handOver() throws {
-            let cluster = try Cluster()
-            let old = try cluster.startAll()
-            let leaving = try cluster[old.leader ?? ""]
-            leaving.program?.send(SIGTERM)
-            #expect(try leaving.program?.waitForEnd() == 0)
-            // The lease of ten seconds cannot have expired yet.
-            let new = try cluster.agreed(after: old.epoch)
-            #expect(new.leader != old.leader)
-            #expect(try leaving.pageFields().answer == .closed)
-            let fields = try leaving.pageFields()
-            #expect(fields.validUntil == 0)
-        }
-
-        @Test("leadership is transferred to the requested host")
-        func transfer() throws {
-            let cluster = try Cluster()
-            let old = try cluster.startAll()
-            let next = try #require(cluster.hosts.last { $0.name != old.leader })
-            let asked = try #require(cluster.hosts.first { $0.name != old.leader })
-            let done = try asked.run("electctl", ["transfer", "--to", next.name])
-            #expect(done.status == 0, "\(done.text)")
-            // The host that got the command does not lead, but it replies with the result.
-            #expect(done.text.contains(next.name), "\(done.text)")
-            #expect(done.text.contains("epoch \(old.epoch + 1)"), "\(done.text)")
-            let new = try cluster.agreed(after: old.epoch)
-            #expect(new.leader == next.name)
         }
     }
 }

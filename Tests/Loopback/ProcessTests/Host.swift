@@ -37,14 +37,14 @@ final class Host {
         self.election = election
     }
 
-    /// Writes electd.conf. The parameters replace or add values.
-    func writeConfiguration(name: String? = nil, key: String? = nil, more: String = "") throws {
+    /// Writes electd.conf, with further lines at its end.
+    func writeConfiguration(more: String = "") throws {
         let text = """
             [Cluster]
             Name=test
-            Key=\(key ?? self.key)
+            Key=\(key)
             [Node]
-            Name=\(name ?? self.name)
+            Name=\(name)
             Listen=\(listen)
             [Election]
             \(election)
@@ -54,13 +54,6 @@ final class Host {
             \(more)
             """
         try Data(text.utf8).write(to: URL(filePath: configuration))
-    }
-
-    /// Writes an electd.conf with these hosts in Join=, and starts the daemon.
-    func join(_ others: Host..., name: String? = nil) throws {
-        let addresses = others.map(\.listen).joined(separator: " ")
-        try writeConfiguration(name: name, more: "[Cluster]\nJoin=\(addresses)")
-        try start()
     }
 
     /// Waits until the status meets a condition, now or after an event.
@@ -102,22 +95,6 @@ final class Host {
         }
     }
 
-    /// Starts the daemon through a shell that first runs the command `setting`.
-    func start(after setting: String) throws {
-        let electd = "\(Program.directory)/electd"
-        let script = "\(setting); exec \(electd) --config \(configuration)"
-        let program = try Program("/bin/sh", ["-c", script])
-        self.program = program
-        guard try program.says("started: ") else {
-            throw Failure("\(name) does not start: \(try program.everything())")
-        }
-    }
-
-    /// Starts a daemon that must end by itself. Returns its exit code and its messages.
-    func startInVain(_ more: [String] = []) throws -> (status: Int32, text: String) {
-        try run("electd", ["--config", configuration] + more)
-    }
-
     /// Ends the daemon without a warning.
     func crash() throws {
         program?.send(SIGKILL)
@@ -143,22 +120,11 @@ final class Host {
         }
     }
 
-    /// On a busy machine, a daemon with a sanitizer can stall for longer than the client's default.
-    private func connect() throws -> Electd {
-        var electd = try Electd(socket: socket)
-        electd.timeout = .milliseconds(Program.patience)
-        return electd
-    }
-
-    /// The current reply of GetLeader.
-    func leader() throws -> LeaderReply {
-        var electd = try connect()
-        return try electd.leader()
-    }
-
     /// The current status.
     func status() throws -> Status {
-        var electd = try connect()
+        var electd = try Electd(socket: socket)
+        // On a busy machine, a daemon with a sanitizer can stall for longer than the client's default.
+        electd.timeout = .milliseconds(Program.patience)
         return try electd.status()
     }
 
@@ -199,16 +165,9 @@ final class Program {
         String(path[..<(path.lastIndex(of: "/") ?? path.endIndex)])
     }
 
-    /// Starts a program by its path or, without a slash, one of the built programs.
-    ///
-    /// - Parameter hasJournal: whether $JOURNAL_STREAM names its standard error.
-    init(
-        _ name: String,
-        _ arguments: [String],
-        environment: [String] = [],
-        hasJournal: Bool = false
-    ) throws {
-        let path = name.contains("/") ? name : "\(Self.directory)/\(name)"
+    /// Starts one of the built programs.
+    init(_ name: String, _ arguments: [String], environment: [String] = []) throws {
+        let path = "\(Self.directory)/\(name)"
         command = ([name] + arguments).joined(separator: " ")
         input = try Pipe()
         output = try Pipe()
@@ -219,14 +178,13 @@ final class Program {
         for (number, pipe) in [input, output, errors].enumerated() {
             unsafe posix_spawn_file_actions_adddup2(&actions, pipe.theirs, Int32(number))
         }
-        let journal = hasJournal ? ["JOURNAL_STREAM=\(errors.identity)"] : []
         // `Tests/Search/Sanitizers` sets these.
         let sanitizers = ["ASAN_OPTIONS", "TSAN_OPTIONS"].compactMap { name -> String? in
             guard let options = unsafe getenv(name) else { return nil }
             return unsafe "\(name)=\(String(cString: options))"
         }
         let variables =
-            environment + journal + sanitizers
+            environment + sanitizers
             + ["SWIFT_BACKTRACE=enable=no", "PATH=/usr/bin:/bin:/usr/sbin"]
         var texts = unsafe ([path] + arguments).map { unsafe strdup($0) } + [nil]
         var settings = unsafe variables.map { unsafe strdup($0) } + [nil]
@@ -328,13 +286,6 @@ final class Pipe {
     deinit {
         giveAway()
         close(ours)
-    }
-
-    /// The device and inode of the program's end, as $JOURNAL_STREAM has them.
-    var identity: String {
-        var status = stat()
-        unsafe fstat(theirs, &status)
-        return "\(status.st_dev):\(status.st_ino)"
     }
 
     /// Closes the program's end in this process, so that the end of the program

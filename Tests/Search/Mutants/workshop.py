@@ -27,8 +27,8 @@ SHELL = CORE + [
     "CLinux", "Linux", "CSystemd", "Systemd", "Config", "Control", "StateStore", "Session", "JobRules", "JobHost",
     "Daemon", "ElectClient", "FakeElectd", "electd-switch", "HealthChecks", "VirtualIP", "electd", "electctl",
     "electbench",
-    # Of these, only the tests that a mutant names are run.
-    "ElectctlTests", "ProcessTests",
+    # Of this module, only the tests that a mutant names are run.
+    "ElectctlTests",
 ]
 
 # The tests of each bench. The second group takes longer, and runs only if the first one finds nothing.

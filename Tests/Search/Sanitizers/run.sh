@@ -25,6 +25,6 @@ echo 'race:*YTXEfU_' >"$known/thread"
 # `SystemRandomNumberGenerator` has no size, so the generators of all threads can have one address. `SGRz` is in the name
 # of each function that takes any generator.
 echo 'race_top:*SGRz*' >>"$known/thread"
-# These modules have one thread. `unwritable` limits the size of files, and the sanitizer needs large ones.
-skipped='PaxosTests|ElectionTests|SessionTests|ScenariosTests|SimulatorTests|ElectsimTests|unwritable'
+# These modules have one thread.
+skipped='PaxosTests|ElectionTests|SessionTests|ScenariosTests|SimulatorTests|ElectsimTests'
 SKIP=$skipped TSAN_OPTIONS=suppressions=$known/thread test_with thread
