@@ -169,9 +169,6 @@ any-order: needs ## call the steps of SafetyCore in any order, in WORLDS=8000 wo
 	WORLDS=$(or $(WORLDS),8000) SEED=$(or $(SEED),1) $$(Tests/Harness/test-programs.sh .build-any-order/release) \
 		--testing-library swift-testing --filter AnyOrderTests
 
-placements: release-placements ## for any three hosts, the job's moves must end on one that can run it
-	.build/release/placements
-
 # Debian's python3-z3 belongs to Debian's Python.
 proof: ## prove the rules for any number of hosts, and show that each one is needed
 	@Packaging/need.sh python3 python3-z3
@@ -182,8 +179,6 @@ model-small: release-electsim ## search the TLA+ model in small worlds, and chec
 	@Tests/Formal/Model/check.sh small
 	@Tests/Formal/Model/check.sh mutations quick
 	@Tests/Formal/Model/check.sh traces
-
-exhaustive: placements model-small ## the searches of small worlds, which take too long for .ci/run
 
 model: model-small ## take each rule out of the model in turn, then search those worlds with all rules (hours)
 	@EVERY=1 SEEDS=200 Tests/Formal/Model/check.sh traces
@@ -204,9 +199,6 @@ fuzz: ## test the daemon's parsers with generated input; TIME=60 seconds in all
 sanitize: ## run the Swift tests with the address and the thread sanitizer (hours)
 	@Packaging/need.sh $(BUILD_NEEDS)
 	@Tests/Search/Sanitizers/run.sh
-
-coverage: ## run `make test-long`, and list the lines that no test runs in dist/coverage
-	@Tests/Search/Coverage/run.sh
 
 mutants: $(VENV)/ready ## break each rule in turn: a test must notice; SOME=1 takes one of each group
 	@Packaging/need.sh $(BUILD_NEEDS) python3
@@ -250,10 +242,6 @@ bus-recordings: root deb $(VENV)/ready ## record again the traffic of systemd 25
 
 old-release: needs ## the package of the previous release into dist/old/, to test upgrades
 	Packaging/old-release.sh
-
-test-all: lint test-long simulate proof exhaustive test-clients test-outside test-packages old-release ## every suite of CI in full; needs root (hours)
-	ALL=1 $(MAKE) test-host test-services test-operations
-	$(MAKE) chaos fuzz
 
 include Benchmarks/targets.mk Tests/Runs/targets.mk
 

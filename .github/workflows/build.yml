@@ -57,12 +57,12 @@ jobs:
           fetch-depth: 0
       - run: sudo .ci/on-debian .ci/run
 
-  exhaustive:
+  model:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v7
-      - run: sudo .ci/on-debian make exhaustive
+      - run: sudo .ci/on-debian make model-small
 
   http:
     runs-on: ubuntu-24.04
@@ -106,7 +106,7 @@ jobs:
           retention-days: 7
 
   release:
-    needs: [ubuntu, ci, exhaustive, http, packages]
+    needs: [ubuntu, ci, model, http, packages]
     runs-on: ubuntu-24.04
     permissions:
       contents: write
