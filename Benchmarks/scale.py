@@ -17,8 +17,6 @@ import sys
 import time
 from collections.abc import Callable
 
-from crowd import leading
-
 from harness.electctl import does
 from harness.hosts import Cluster, Host, free_ports
 from harness.machine import command
@@ -43,6 +41,10 @@ def processor_seconds(host: Host) -> float:
 
 def private_kilobytes(host: Host) -> int:
     return int(pathlib.Path(f"/proc/{host.process.pid}/status").read_text().split("RssAnon:")[1].split()[0])
+
+
+def leading(hosts: list[Host]) -> Host | None:
+    return next((host for host in hosts if (page := host.page()) and page.leads(page.seen_at)), None)
 
 
 def await_up(hosts: list[Host]) -> None:

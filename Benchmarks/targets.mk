@@ -9,13 +9,6 @@ loss: root $(DAEMON) $(VENV)/ready ## how often packet loss and short network ou
 	@Packaging/need.sh python3 iproute2 nftables
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/loss.py $(or $(MINUTES),10) $(AGAINST)
 
-outages: root $(DAEMON) $(VENV)/ready ## the trials of Tests/Root/outages.py, such as dead networks and slow links, each with a control; AGAINST=directory of other programs
-	@Packaging/need.sh python3 iproute2 nftables
-	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/compare.py $(AGAINST)
-
-crowd: root $(DAEMON) $(VENV)/ready ## the failover of three voters, alone and with many observers; OBSERVERS=97
-	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/crowd.py $(or $(OBSERVERS),97)
-
 scale: root $(DAEMON) $(VENV)/ready ## traffic and the leader's processor time and memory as a cluster grows; MEMBERS="5 50 200" AGAINST=directory of other programs
 	@Packaging/need.sh python3 iproute2 util-linux
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release unshare --net --mount $(PYTHON) -u Benchmarks/scale.py \

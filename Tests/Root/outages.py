@@ -1,11 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A job continues, or the doctor names the cause, when a network fails in the ways that real ones do.
-
-Each trial fails if it sees its fault. Its control removes the one condition that the fault needs.
-`make bench NAME=outages` runs them with their controls, also for another release.
-"""
+"""A job continues, or the doctor names the cause, when a network fails in the ways that real ones do."""
 
 import contextlib
+import dataclasses
 import subprocess
 import sys
 import time
@@ -17,7 +14,8 @@ from harness.electctl import doctor, does, lease_of, same
 from harness.hosts import Cluster, Host
 from harness.machine import Network, endpoint, memory_disk
 from harness.membership import configure, knows_leader, wait_for
-from harness.outages import NARROW, Job, Setting, label, ran_once, silence
+from harness.outages import NARROW, Job, label, ran_once, silence
+from harness.paths import PROGRAMS
 from harness.waiting import eventually
 
 # The job survives a silence of 1.4 s. The trials use half of that, and leave the rest to a busy machine.
@@ -25,11 +23,22 @@ ELECTION = "Lease=3s\nHeartbeat=200ms"
 SILENCE = 0.7
 
 
+@dataclasses.dataclass(frozen=True)
+class Setting:
+    """The version of IP with which a case runs."""
+
+    family: int = 4
+
+    @property
+    def everywhere(self) -> str:
+        return "0.0.0.0:7377" if self.family == 4 else "[::]:7377"
+
+
 @contextlib.contextmanager
 def hosts(setting: Setting, count: int) -> Iterator[tuple[Network, Cluster]]:
     """Hosts that have not been started. As in /run, their status files do not wait for a disk."""
     with Network(count, setting.family) as network:
-        with Cluster(setting.programs, network.endpoints, network.inside, ELECTION) as cluster:
+        with Cluster(PROGRAMS, network.endpoints, network.inside, ELECTION) as cluster:
             with memory_disk(cluster.directory / "run", 64 << 20):
                 for host in cluster.hosts:
                     host.runtime = cluster.directory / "run" / host.name
@@ -54,13 +63,10 @@ def lead_from_first(cluster: Cluster) -> Host:
     return first
 
 
-def switch_off(setting: Setting, network: Network, index: int, addresses: list[str]) -> None:
-    """Disconnects a host. In the control, its neighbour entries stay."""
+def switch_off(network: Network, index: int, addresses: list[str]) -> None:
+    """Disconnects a host, and makes the others forget its neighbour entries."""
     network.pull_out(index)
     network.forget(addresses)
-    lines = "".join(f"neighbour replace {one} lladdr 02:00:00:00:00:01 dev eth0\n" for one in addresses)
-    for other in range(len(network.addresses)) if setting.is_control else []:
-        network.run(other, "ip -batch -", given=lines)
 
 
 def silences(network: Network, index: int) -> None:
@@ -89,7 +95,7 @@ def observers_off(setting: Setting, count: int = 40) -> None:
         for first in range(0, count, 20):
             with contextlib.ExitStack() as stack:
                 for number, address in list(enumerate(addresses))[first : first + 20]:
-                    host = Host(f"o{number}", cluster.directory, endpoint(address), setting.programs, crowd.inside)
+                    host = Host(f"o{number}", cluster.directory, endpoint(address), PROGRAMS, crowd.inside)
                     host.runtime = cluster.directory / "run" / host.name
                     configure(host, f"[Node]\nRole=observer\n[Cluster]\nJoin={leader.endpoint}")
                     host.start()
@@ -97,7 +103,7 @@ def observers_off(setting: Setting, count: int = 40) -> None:
                 joined = 3 + min(first + 20, count)
                 wait_for(leader, f"{joined} members", lambda members, joined=joined: len(members) == joined)
         with surviving_job(cluster):
-            switch_off(setting, network, 3, addresses)
+            switch_off(network, 3, addresses)
             time.sleep(2)
             silences(network, 0)
             time.sleep(4)
@@ -117,21 +123,19 @@ def voters_off(setting: Setting) -> None:
         lead_from_first(cluster)
         with surviving_job(cluster):
             for index in (3, 4):
-                switch_off(setting, network, index, [network.addresses[index]])
+                switch_off(network, index, [network.addresses[index]])
             silences(network, 1)
-            for index in range(5) if setting.is_control else []:
-                network.run(index, "ip neighbour flush nud permanent")
             for index in (3, 4):
                 network.plug_in(index)
             cluster.agreed()
 
 
 def start_in_two_networks(setting: Setting, network: Network, cluster: Cluster) -> Host:
-    """In the control, each network has a socket of its own."""
+    """Both networks share one socket."""
     second = network.add_second()
     for index, host in enumerate(cluster.hosts):
         cluster.members[index] += f",{second[index]}"
-        host.endpoint = f"{host.endpoint} {second[index]}" if setting.is_control else setting.everywhere
+        host.endpoint = setting.everywhere
         host.write_configuration()
     return lead_from_first(cluster)
 
@@ -168,8 +172,6 @@ def dead_address_is_named(setting: Setting) -> None:
     """the doctor names the addresses of a dead second network, and the journal those that cannot be sent to"""
     with hosts(setting, 3) as (network, cluster):
         leader = start_in_two_networks(setting, network, cluster)
-        if setting.is_control:
-            return same(doctor(leader))
         network.run(0, "ip link set eth1 down")
         # Linux removes the IPv6 addresses of a link that is down.
         same(doctor(leader), "way-dead-address", *(["address-absent"] if setting.family == 6 else []))
@@ -185,7 +187,7 @@ def decree_on_narrow_link(setting: Setting) -> None:
     """a voter behind 2 Mbit/s with a short queue gets a decree of 12 kB, and the next leader is elected with it"""
     with hosts(setting, 3) as (network, cluster):
         leader = lead_from_first(cluster)
-        label(leader, [host.name for host in cluster.hosts], 1 if setting.is_control else 4)
+        label(leader, [host.name for host in cluster.hosts], 4)
         with network.limited(2, NARROW, is_uplink=False):
             does(leader, "set", cluster.hosts[1].name, "priority=200")
             epoch = leader.page().epoch
@@ -198,7 +200,7 @@ def decrees_on_narrow_uplink(setting: Setting) -> None:
     """the job survives decrees of 20 kB for five hosts, which leave the leader at 2 Mbit/s"""
     with hosts(setting, 5) as (network, cluster):
         leader = lead_from_first(cluster)
-        label(leader, [host.name for host in cluster.hosts], 0 if setting.is_control else 4)
+        label(leader, [host.name for host in cluster.hosts], 4)
         with surviving_job(cluster), network.limited(0, NARROW, is_uplink=True):
             for priority in (90, 91):
                 does(leader, "set", cluster.hosts[1].name, f"priority={priority}", "--timeout", "20s")
@@ -221,12 +223,7 @@ def restart_without_names(setting: Setting) -> None:
         for host in cluster.hosts:
             host.kill()
         eventually("the old lease ends", lambda: not any(map(knows_leader, cluster.hosts)))
-        if setting.is_control:
-            # Losing the file loses nothing.
-            for host in cluster.hosts:
-                (host.state / "addresses").unlink(missing_ok=True)
-        else:
-            names.write_text("")
+        names.write_text("")
         for host in cluster.hosts:
             host.start()
         cluster.agreed()
@@ -245,7 +242,7 @@ def source_by_route(setting: Setting) -> None:
         network.run(1, f"ip address add {distant}/{length} dev eth0 {nodad}")
         network.run(0, f"ip route add {distant} via {network.addresses[1]}")
         network.filter(1, "input", f"{version} saddr {private} drop")
-        first.endpoint = setting.everywhere if setting.is_control else f"{first.endpoint} {endpoint(private)}"
+        first.endpoint = f"{first.endpoint} {endpoint(private)}"
         far.endpoint = endpoint(distant)
         cluster.members[1] = f"{far.name}={far.endpoint}"
         for host in cluster.hosts:
@@ -265,12 +262,9 @@ def carrier_lost(setting: Setting) -> None:
             network.run(0, f"tee /proc/sys/net/{name}_evict_nocarrier", given="0")
         with surviving_job(cluster):
             for _ in range(2):
-                if setting.is_control:
-                    silence(network, 0, 0.2)
-                else:
-                    network.pull_out(0)
-                    time.sleep(0.2)
-                    network.plug_in(0)
+                network.pull_out(0)
+                time.sleep(0.2)
+                network.plug_in(0)
                 time.sleep(2)
 
 
@@ -289,8 +283,6 @@ def busy_uplink(setting: Setting) -> None:
     """heartbeats pass five seconds of bulk traffic in a queue of the leader that honours priorities"""
     with hosts(setting, 3) as (network, cluster):
         lead_from_first(cluster)
-        if setting.is_control:
-            network.filter(0, "output", "udp sport 7377 meta priority set 6")
         with surviving_job(cluster), network.limited(0, "rate 2mbit burst 5000 limit 1500000", is_uplink=True):
             network.run(0, "tc qdisc add dev eth0 parent 1:1 pfifo_fast")
             subprocess.run([*network.inside[0], sys.executable, "-c", BULK, network.addresses[1]], check=True)
@@ -302,8 +294,6 @@ def small_mtu_is_named(setting: Setting) -> None:
     """the doctor names a way that drops long datagrams, and then the member that lacks the decree"""
     with hosts(setting, 3) as (network, cluster):
         leader = lead_from_first(cluster)
-        if setting.is_control:
-            return same(doctor(leader))
         network.filter(2, "input", "udp dport 7377 meta length > 1000 drop")
         same(doctor(leader), "way-narrow")
         label(leader, [leader.name], 2)
@@ -321,7 +311,7 @@ def candidates_behind_small_mtu(setting: Setting) -> None:
             does(leader, "set", host.name, "priority=200")
         slot = leader.status()["decree"]
         eventually("all have the decree", lambda: all(host.status()["decree"] >= slot for host in cluster.hosts))
-        for index in [] if setting.is_control else [1, 2]:
+        for index in (1, 2):
             network.filter(index, "output", "udp dport 7377 meta length > 1000 drop")
         epoch = leader.page().epoch
         leader.kill()
@@ -341,7 +331,7 @@ def firewalls_forget(setting: Setting) -> None:
                 chain leaving { type filter hook output priority raw; ct zone set 1; }
             }
         """
-        followers = (1,) if setting.is_control else (1, 2)
+        followers = (1, 2)
         for index in followers:
             network.filter(index, "input", "ct state established accept")
         time.sleep(0.5)
@@ -358,9 +348,8 @@ def mute_member(setting: Setting) -> None:
     """a member that receives but cannot send learns each decree, and follows the leader"""
     with hosts(setting, 3) as (network, cluster):
         leader, mute = lead_from_first(cluster), cluster.hosts[2]
-        if not setting.is_control:
-            network.filter(2, "output", "udp sport 7377 drop")
-            wait_for(leader, "it is down", lambda members: not members[2]["up"])
+        network.filter(2, "output", "udp sport 7377 drop")
+        wait_for(leader, "it is down", lambda members: not members[2]["up"])
         for priority in range(90, 95):
             does(leader, "set", mute.name, f"priority={priority}")
             slot = leader.status()["decree"]
@@ -372,8 +361,7 @@ def mute_member(setting: Setting) -> None:
 def foreign_address(setting: Setting) -> None:
     """with ip_nonlocal_bind, the doctor does not take an address behind a NAT for one of this host"""
     with hosts(setting, 1) as (network, cluster):
-        if not setting.is_control:
-            network.run(0, f"tee /proc/sys/net/ipv{setting.family}/ip_nonlocal_bind", given="1")
+        network.run(0, f"tee /proc/sys/net/ipv{setting.family}/ip_nonlocal_bind", given="1")
         cluster.members[0] += "," + endpoint(network.addresses[0][:-1] + "99")
         same(doctor(cluster.start()), "address-absent", "cluster-no-failover")
 

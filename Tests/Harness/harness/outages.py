@@ -2,7 +2,6 @@
 """Hosts in network namespaces, a job that runs on them, and outages of their network."""
 
 import contextlib
-import dataclasses
 import subprocess
 import threading
 import time
@@ -100,18 +99,7 @@ def three_hosts(family=4):
             yield network, cluster, leader, cluster.hosts.index(leader)
 
 
-@dataclasses.dataclass(frozen=True)
-class Setting:
-    programs: str = PROGRAMS
-    family: int = 4
-    is_control: bool = False
-
-    @property
-    def everywhere(self) -> str:
-        return "0.0.0.0:7377" if self.family == 4 else "[::]:7377"
-
-
 def label(leader: Host, names: list[str], kilobytes: int) -> None:
     """Makes the decree longer by so much for each of these members."""
-    for name in names if kilobytes else []:
+    for name in names:
         does(leader, "set", name, *(f"label=l{number}={'x' * 240}" for number in range(4 * kilobytes)))
