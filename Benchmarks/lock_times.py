@@ -50,12 +50,12 @@ def hand_on(callers: list[list[str]], waiters: int, fifo: pathlib.Path) -> float
 if __name__ == "__main__":
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     times: dict[tuple[str, str], list[float]] = collections.defaultdict(list)
-    with Cluster(PROGRAMS, election="Lease=2s\nHeartbeat=200ms") as cluster, etcd(cluster.directory) as etcdctl:
+    with Cluster(PROGRAMS, election="Lease=2s\nHeartbeat=200ms") as cluster, etcd(cluster.directory) as servers:
         cluster.start()
         fifo = cluster.directory / "fifo"
         os.mkfifo(fifo)
         ours = [[f"{PROGRAMS}/electctl", "lock", "turn", f"--socket={host.socket}", "--"] for host in cluster.hosts]
-        theirs = [[*words, "lock", "turn", "--"] for words in etcdctl]
+        theirs = [[*server.etcdctl, "lock", "turn", "--"] for server in servers]
         for number in range(ROUNDS):
             for product, members in (("electd", ours), ("etcd", theirs)):
                 rotated = members[number % 3 :] + members[: number % 3]

@@ -27,7 +27,7 @@ lock-times: $(DAEMON) $(VENV)/ready ## the time to take a free lock and to pass 
 	@Packaging/need.sh python3 etcd-client etcd-server
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/lock_times.py
 
-hand-over: $(DAEMON) $(VENV)/ready ## the time of a planned hand-over, beside etcd's election; AGAINST=directory of other programs
+hand-over: $(DAEMON) $(VENV)/ready ## the times of planned hand-overs, beside etcd's election and move-leader; AGAINST=directory of other programs
 	@Packaging/need.sh python3 etcd-client etcd-server
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/hand_over.py $(AGAINST)
 
