@@ -224,8 +224,8 @@ def test_upgraded_and_downgraded_again():
         shutil.copy(file, machine.root / "root/wanted.deb")
         # Both packages have the same version until the next release gets its number.
         printed(machine, line, "--yes --reinstall /root/wanted.deb")
-        daemon = "dpkg-deb --fsys-tarfile /root/wanted.deb | tar -xO ./usr/sbin/electd"
-        machine.run("sh", "-c", f"{daemon} | cmp - /usr/sbin/electd", check=True)
+        checksums = "dpkg-deb --ctrl-tarfile /root/wanted.deb | tar -xO ./md5sums"
+        machine.run("sh", "-c", f"{checksums} | cmp - /var/lib/dpkg/info/electd.md5sums", check=True)
 
     leader = install_previous_release()
     machines = [*fleet.others(leader), leader]
