@@ -38,8 +38,8 @@ struct SessionLimits: Sendable, Equatable {
     /// The shortest time between handshakes that are started because a peer seems to have lost its
     /// session.
     var suspicionInterval = TimeSpan.seconds(1)
-    /// Replaces `suspicionInterval` after another host has replied at the peer's address.
-    var wrongPeerInterval = TimeSpan.seconds(30)
+    /// How long an expected datagram may be overdue before its sender counts as missing.
+    var overdueMax = TimeSpan.milliseconds(400)
     var helloInterval = TimeSpan.milliseconds(10)
     /// A peer that is not a member is forgotten when it has sent nothing for this long.
     var nonMemberLifetime = TimeSpan.seconds(300)

@@ -83,6 +83,16 @@ extension Sessions {
         return SessionEffects(outgoing: beginRateLimitedHandshake(known, at: now, &random) ?? [])
     }
 
+    /// Notes that a datagram from the peer is due at this time. If none comes, handshakes begin soon
+    /// afterwards, however long the lease is, and go on until a member is heard again.
+    ///
+    /// A host that has lost its disk can read nothing but a handshake, and must learn of its cluster
+    /// before it creates another one (R10, founding).
+    public mutating func expect(_ peer: PublicKey, at due: Instant) {
+        guard let known = position(of: peer) else { return }
+        peers[known].missingAt = min(peers[known].missingAt, due + limits.overdueMax)
+    }
+
     /// Starts a handshake with a known peer whose session is missing, in doubt, or due for new
     /// keys. Returns nil if it has no address, or if a handshake is running or was started too
     /// recently.

@@ -152,13 +152,33 @@ struct HandshakeTests {
                 )
             )
         )
-        // A suspicion would only find the same host again.
+        // The host at that address may lose its disk, and must then be found at once.
         network.skip(.seconds(6))
         _ = network.hosts[0].sessions.wake(at: network.now, using: &network.random)
         #expect(network.hosts[0].sessions.outgoingHandshakes.isEmpty)
-        #expect(network.suspect(1, by: 0).isEmpty)
-        network.skip(.seconds(24))
         #expect(network.suspect(1, by: 0).count == 1)
+    }
+
+    @Test("a peer whose datagram is overdue is called at once, and from then on twice a second")
+    func overdue() {
+        var network = SessionNetwork.pair()
+        network.hosts[0].sessions.lease = .seconds(60)
+        func calls(during span: TimeSpan) -> Int {
+            let before = network.recorded.count
+            network.pass(span)
+            return network.recorded[before...].count { $0.kind == .message1 }
+        }
+        network.hosts[0].sessions.expect(network.hosts[1].key, at: network.now)
+        network.say("in time", from: 1, to: 0)
+        network.deliver()
+        #expect(calls(during: .seconds(5)) == 0)
+
+        network.isLost = { _ in true }
+        network.hosts[0].sessions.expect(network.hosts[1].key, at: network.now)
+        #expect(calls(during: .milliseconds(390)) == 0)
+        #expect(calls(during: .milliseconds(15)) == 1)
+        network.pass(.seconds(600))
+        #expect(calls(during: .seconds(10)) == 20)
     }
 
     @Test("a peer is found at its new address even if another host replies at the old one")

@@ -34,6 +34,17 @@ struct MissedHeartbeats {
 }
 
 extension Node {
+    /// Has the sessions call the leader if this message from it turns out to be the last one.
+    func expectHeartbeat(ifLeader node: NodeID, at now: Instant) {
+        guard publisher.published.standing == .follower, let decree = publisher.published.decree,
+            decree.leader == node
+        else { return }
+        // Observers leave that to the other voters, because hundreds of handshakes would delay a
+        // leader that has only stalled.
+        guard decree.quorum.contains(me) || decree.quorum.isAlone(node) else { return }
+        network.expect(node, at: now + clusterSettings.heartbeat)
+    }
+
     var reminderTimer: Timer {
         Timer("the missed heartbeats") { [unowned self] in
             missedHeartbeats.deadline
