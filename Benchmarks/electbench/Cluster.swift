@@ -141,6 +141,9 @@ final class Host {
         guard status == 0 else {
             throw BenchFailure("electctl init of \(name) exits with \(status), \(reason)")
         }
+        // The key is new, so the daemon need not listen for an older cluster.
+        try Directory.open("\(directory)/state")
+            .replace("new-cluster", with: [], mode: 0o600, durable: false)
     }
 
     /// Returns the time just before.

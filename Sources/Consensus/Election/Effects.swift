@@ -41,6 +41,9 @@ public struct Recovered: Sendable {
     public var outlived: [NodeID] = []
     /// The value of `Replica.hasAskedToLeave` that the previous process saved.
     public var hasAskedToLeave = false
+    /// Whether a cluster with this host's cluster key may exist already. A founder then listens for it
+    /// before it helps to create one (R10, founding).
+    public var clusterMayExist = false
     /// What the `LeaderPolicy` of a previous process has saved since the host booted.
     public var savedPolicy = ""
 

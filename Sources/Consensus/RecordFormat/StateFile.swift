@@ -33,6 +33,8 @@ public enum StateFile: String, CaseIterable, Sendable {
     case leaveRequest = "leaving"
     /// Marks a directory that is to be bound as soon as the machine ID is on the disk.
     case pendingMachine = "machine.pending"
+    /// Shows that the cluster key was made for this founder, so that no cluster can have it yet.
+    case newCluster = "new-cluster"
 
     /// The name in the state directory.
     public var name: String { rawValue }

@@ -60,10 +60,14 @@ public enum BootstrapResult: Hashable, Sendable {
 
 /// Creates the state directory of one of a new cluster's first members. The parent directory must
 /// exist.
+///
+/// - Parameter isKeyNew: whether the caller makes the cluster key. The daemon then need not listen for
+///   an existing cluster (R10, founding).
 public func prepareToBootstrap(
     at path: String,
     name: String,
-    list: InitialList
+    list: InitialList,
+    isKeyNew: Bool = false
 ) throws(BootstrapError) -> BootstrapResult {
     if let point = MountPoint.nearestUnmounted(above: path),
         (try? FileIdentity("\(path)/\(StateFile.record.name)")) == nil
@@ -113,9 +117,12 @@ public func prepareToBootstrap(
     case .unreadable(let reason): throw .unusable(path: path, reason: reason.description)
     }
     do throws(SystemError) {
-        // A failed join, or a daemon that was started before `init`, has left these files.
-        for file in [StateFile.record, .identity, .wantedCluster] {
+        // An earlier setup, or a daemon that was started before `init`, has left these files.
+        for file in [StateFile.record, .identity, .wantedCluster, .newCluster] {
             try directory.removeIfPresent(file.name)
+        }
+        if isKeyNew {
+            try directory.replace(StateFile.newCluster.name, with: [], mode: 0o600, durable: false)
         }
         try list.write(in: directory)
         let (_, record, _) = try directory.makeIdentity(name: name, origin: .bootstrap(list))

@@ -78,6 +78,12 @@ class Host:
         listed = [word for member in members for word in ("--member", member)]
         return self.electctl("init", "--config", str(self.configuration), *listed, ask=False)
 
+    def prepare(self, members: list[str]) -> None:
+        """Runs `electctl init` for a cluster whose key is new, so that the daemon need not listen for an older one."""
+        code, text = self.init(members)
+        assert code == 0, f"electctl init of {self.name} exits with {code}: {text}"
+        (self.state / "new-cluster").touch(0o600)
+
     def electctl(self, *words, ask=True, inside=None):
         """Runs electctl. Returns the exit status and the output."""
         command = [*(self.inside if inside is None else inside)]
@@ -181,8 +187,7 @@ class Cluster:
 
     def prepare(self):
         for host in self.hosts:
-            code, text = host.init(self.members)
-            assert code == 0, f"electctl init of {host.name} exits with {code}: {text}"
+            host.prepare(self.members)
 
     def start(self):
         """Prepares and starts all hosts, and waits for a leader."""

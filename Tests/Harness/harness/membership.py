@@ -116,8 +116,7 @@ def found(*hosts):
     """Prepares and starts the hosts that form a new cluster."""
     members = [f"{host.name}={host.endpoint}" for host in hosts]
     for host in hosts:
-        code, text = host.init(members)
-        assert code == 0, f"electctl init of {host.name} exits with {code}: {text}"
+        host.prepare(members)
         host.start()
 
 

@@ -70,6 +70,8 @@ final class Cluster {
         for host in hosts {
             let code = try host.runInit()
             guard code.status == 0 else { throw Failure("init: \(code.text)") }
+            // The key is new, so the daemon need not listen for an older cluster.
+            try Data().write(to: URL(filePath: "\(host.state)/new-cluster"))
         }
     }
 

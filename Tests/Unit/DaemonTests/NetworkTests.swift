@@ -313,19 +313,20 @@ struct ContactTests {
         ["db1", "db2", "db3"].map { .init(name: $0, addresses: ["\($0):7377", "10.0.0.9:1"]) }
     )
 
-    @Test("a founder connects to the other founders, whose keys it does not know")
+    @Test("a founder connects to the other founders, whose keys it does not know, and to Join=")
     func founder() {
         let all = Contact.all(
             decree: nil,
             isLed: false,
             origin: .bootstrap(list),
-            join: ["10.0.0.7:7377"],
+            join: ["db1:7377", "db2:7377", "10.0.0.7:7377"],
             me: Samples.db2
         )
         #expect(
             all == [
                 Contact(node: nil, addresses: ["db1:7377", "10.0.0.9:1"]),
                 Contact(node: nil, addresses: ["db3:7377", "10.0.0.9:1"]),
+                Contact(node: nil, addresses: ["10.0.0.7:7377"]),
             ]
         )
     }

@@ -5,7 +5,8 @@ package import Paxos
 /// A host that this host should connect to. The daemon and the simulator both use `all`, which
 /// selects the contacts by this host's situation:
 ///
-///      no decree, prepared by init    all founders, by address: their keys are unknown
+///      no decree, prepared by init    all founders, by address: their keys are unknown. Also the
+///                                     addresses in Join=, where the cluster may exist already
 ///      no decree, told to join        the addresses in Join=
 ///      a decree                       its members, by key
 ///      a decree, but no leader, or    also the addresses in Join=: hosts that all changed address
@@ -63,7 +64,9 @@ package struct Contact: Hashable, Sendable {
         switch origin {
         case .bootstrap(let list):
             let others = list.entries.filter { $0.name != me.name }
+            let listed = list.entries.flatMap(\.addresses)
             return others.map { Contact(node: nil, addresses: $0.addresses) }
+                + join.filter { !listed.contains($0) }.map { Contact(node: nil, addresses: [$0]) }
         case .join:
             return join.map { Contact(node: nil, addresses: [$0]) }
         }

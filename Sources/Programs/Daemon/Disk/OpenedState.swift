@@ -30,6 +30,8 @@ struct OpenedState: ~Copyable {
     /// Whether there was no record, as on a new host, or on a member whose disk is missing.
     let wasEmpty: Bool
     let wantedCluster: ClusterID?
+    /// Whether `electctl create` or `sandbox` has made the cluster key together with this directory.
+    let isKeyNew: Bool
     /// The contents of the files `outlived` and `leaving`, kept so that only changes are written.
     var outlived: [NodeID]
     var hasAskedToLeave: Bool
@@ -92,6 +94,7 @@ struct OpenedState: ~Copyable {
             throw .refused(error, "the state directory must be writable, and nothing was started")
         }
         wantedCluster = WantedCluster.read(in: directory)
+        isKeyNew = (try? directory.contains(StateFile.newCluster.name)) ?? false
         outlived = OutlivedSurvivors.read(in: directory, for: record.decided)
         hasAskedToLeave = LeaveRequest.exists(by: record.node, in: directory)
         self.directory = directory

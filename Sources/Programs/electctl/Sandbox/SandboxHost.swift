@@ -34,7 +34,7 @@ struct SandboxHost {
             """
         let file = try Directory.create(directory, mode: 0o755).create("electd.conf", mode: 0o644)
         try file.write(Array(configuration.utf8), at: 0)
-        try members.prepare(name, at: "\(directory)/state")
+        try members.prepare(name, at: "\(directory)/state", isKeyNew: true)
     }
 
     mutating func start() throws(SystemError) {

@@ -118,8 +118,12 @@ extension InitialList {
 
     /// Creates the state directory with which one of these members bootstraps the cluster.
     @discardableResult
-    func prepare(_ name: String, at path: String) throws(Failure) -> BootstrapResult {
-        do { return try prepareToBootstrap(at: path, name: name, list: self) } catch {
+    func prepare(_ name: String, at path: String, isKeyNew: Bool = false) throws(Failure)
+        -> BootstrapResult
+    {
+        do {
+            return try prepareToBootstrap(at: path, name: name, list: self, isKeyNew: isKeyNew)
+        } catch {
             throw Failure(error)
         }
     }

@@ -123,7 +123,7 @@ struct CreateCommand: ParsableCommand {
             throw Failure(error)
         }
         let list = InitialList([.init(name: host.name, addresses: addresses.map(\.description))])
-        try list.prepare(host.name, at: configuration.stateDirectory)
+        try list.prepare(host.name, at: configuration.stateDirectory, isKeyNew: host.keys == nil)
     }
 
     /// Refuses to go on if members of a cluster still send packets to this host. After a

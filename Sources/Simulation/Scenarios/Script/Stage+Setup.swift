@@ -70,6 +70,7 @@ extension Stage {
             }
         }
         let list = InitialList(founders.map { InitialList.Entry(name: $0.label, addresses: []) })
+        initialList = list
         for founder in founders { addBlankHost(founder, origin: .bootstrap(list)) }
     }
 

@@ -45,6 +45,7 @@ extension Stage {
         recovered.lostPageEndsBy = host.lostPageEndsBy
         recovered.own.versions = host.protocolVersions
         recovered.own.limits = limits
+        recovered.clusterMayExist = host.hasRunInit
         if host.outlivedFile.cluster == host.record.cluster {
             recovered.outlived = host.outlivedFile.survivors
         }
@@ -146,5 +147,11 @@ extension Stage {
         host.record = Record(node: host.member.id, origin: .join)
         host.page = .unsure
         host.jobMemory = nil
+    }
+
+    /// Prepares a host without a decree to create a cluster with the first hosts of the story.
+    func runInit(on host: Host) {
+        host.record = Record(node: host.member.id, origin: .bootstrap(initialList))
+        host.hasRunInit = true
     }
 }

@@ -17,6 +17,7 @@ final class Stage {
     var now = Instant.zero
     var settings = Settings()
     var limits = Limits()
+    var initialList = InitialList([])
     /// How long a message takes, unless the script says otherwise.
     var packetDelay = TimeSpan.milliseconds(1)
     /// How long a sync to disk takes, unless the script says otherwise.

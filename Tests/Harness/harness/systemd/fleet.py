@@ -111,6 +111,8 @@ class Fleet:
             if key:
                 machine.write("/etc/electd/cluster.key", key, mode=0o600)
             machine.run("electctl", "init", *members, check=True)
+            # The key is new, so the daemons need not listen for an older cluster in every case.
+            machine.run("touch", "/var/lib/electd/new-cluster", check=True)
             key = key or machine.file("/etc/electd/cluster.key").read_text()
             machine.write("/etc/systemd/system/job.service", JOB)
             machine.run("systemctl", "daemon-reload", check=True)

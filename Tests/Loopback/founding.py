@@ -1,0 +1,113 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Hosts that run `electctl init` at every start, as the containers of docs/sidecar.adoc do."""
+
+import shutil
+
+import pytest
+
+from harness.electctl import does, hand_over
+from harness.hosts import LONG_LEASE, Cluster, Host, free_ports
+from harness.membership import configure, count, found, join, wait_for
+from harness.paths import PROGRAMS
+from harness.waiting import eventually
+
+
+def lose_volume(host: Host) -> None:
+    host.kill()
+    shutil.rmtree(host.state)
+
+
+def init(host: Host, listed: list[Host]) -> None:
+    code, text = host.init([f"{one.name}={one.endpoint}" for one in listed])
+    assert code == 0, text
+
+
+def cluster_of(host: Host) -> str:
+    """Waits until the host has created a cluster or heard of one, and returns its ID."""
+    eventually(f"{host.name} answers", lambda: host.electctl("status")[0] in (0, 4))
+    return str(eventually(f"{host.name} knows a cluster", lambda: host.status()["cluster_id"]))
+
+
+def grow(listed: list[Host], later: list[Host], voters: int) -> str:
+    """Creates a cluster of the listed hosts, lets the later ones join, and returns its ID."""
+    found(*listed)
+    for host in later:
+        join(host, listed[0])
+    for host in later:
+        cluster_of(host)
+        wait_for(host, f"{voters} hosts vote", lambda members: count(members, "voter") == voters)
+    return cluster_of(listed[0])
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("leads", [True, pytest.param(False, marks=pytest.mark.slow)], ids=["leader", "follower"])
+def first_host_loses_its_volume(leads: bool) -> None:
+    """the only listed host returns long before its lease ends, and twice in a row, but creates no second cluster"""
+    with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
+        first, *later = cluster.hosts
+        original = grow([first], later, voters=3)
+        if not leads:
+            hand_over(first, later[0])
+        for _ in range(1 if leads else 2):
+            lose_volume(first)
+            init(first, [first])
+            first.start()
+            assert cluster_of(first) == original
+
+
+@pytest.mark.case
+@pytest.mark.slow
+def all_listed_hosts_lose_their_volumes() -> None:
+    """the listed hosts could elect each other at once, but the later voters reach them first"""
+    with Cluster(PROGRAMS, [f"127.0.0.1:{port}" for port in free_ports(5)], election=LONG_LEASE) as cluster:
+        listed = cluster.hosts[:3]
+        original = grow(listed, cluster.hosts[3:], voters=5)
+        for host in listed:
+            lose_volume(host)
+        for host in listed:
+            init(host, listed)
+        for host in listed:
+            host.start()
+        assert [cluster_of(host) for host in listed] == [original] * 3
+
+
+@pytest.mark.case
+@pytest.mark.slow
+def retired_host_returns() -> None:
+    """no member calls a host that was removed, so it finds its cluster through Join="""
+    with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
+        first, *later = cluster.hosts
+        original = grow([first], later, voters=3)
+        eventually("the removal", lambda: later[0].electctl("remove", first.name, "--force", "--yes")[0] == 0)
+        first.ended()
+        lose_volume(first)
+        configure(first, f"[Cluster]\nJoin={later[0].endpoint}")
+        init(first, [first])
+        first.start()
+        assert cluster_of(first) == original
+
+
+@pytest.mark.case
+@pytest.mark.slow
+def silent_address_in_join() -> None:
+    """a new cluster needs no answer from the addresses in Join="""
+    with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
+        first, absent, _ = cluster.hosts
+        configure(first, f"[Cluster]\nJoin={absent.endpoint}")
+        init(first, [first])
+        first.start()
+        cluster_of(first)
+        assert does(first, "wait-leader", "--print", "name") == first.name
+
+
+@pytest.mark.case
+def only_create_skips_the_wait() -> None:
+    """`create` marks its key as new, and `init` drops that mark along with a lost identity"""
+    with Cluster(PROGRAMS) as cluster:
+        host = cluster.hosts[0]
+        does(host, "create", "test", "--force", "--config", str(host.configuration), ask=False)
+        assert (host.state / "new-cluster").exists()
+        for name in "identity", "record":
+            (host.state / name).unlink()
+        init(host, [host])
+        assert not (host.state / "new-cluster").exists()
