@@ -27,6 +27,13 @@ struct GlobalHistory {
     /// The highest slot that any message has shown as decided.
     var announcedSlot: Slot = 0
 
+    // The founding.
+    /// The identities in the Prepare of each ballot for the first decree.
+    var foundersByBallot: [Ballot: [NodeID]] = [:]
+    /// The listed hosts that kept their first identities until one of them had a decree on disk; nil
+    /// before that.
+    var steadyFounders: [NodeID]?
+
     // What each node has said and done.
     /// The highest ballot under which the node has promised, accepted or granted.
     var promisedBallots = NodeTable<Ballot>()

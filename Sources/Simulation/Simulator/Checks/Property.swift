@@ -12,6 +12,7 @@ package enum Property: String, Sendable {
     // The clauses of the proof.
     case ballotsAreNew, clearMeansNoVote, reportsAreHighest
     case proposalsArePrepared, overruledCannotWin
+    case decreesStay, answersWereAsked, lateFoundersWait
     case grantsBind, heldIsNotVoid, pageIsBacked, newestDecreeNamesTheLeader
 
     // Disks.

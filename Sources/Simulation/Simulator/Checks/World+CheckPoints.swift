@@ -68,7 +68,9 @@ extension World {
                 in: cluster
             )
         }
+        decreesStay(in: record)
         if let decided = record.decided {
+            recordSteadyFounders(storedOn: host)
             chosenNeverChanges(decided, seenAs: .recorded, on: host)
             histories[clusterIndex(of: decided)].storedSlots[record.node] = decided.slot
         }

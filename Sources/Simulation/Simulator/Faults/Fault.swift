@@ -52,6 +52,8 @@ package enum Fault: Int, CaseIterable, Sendable, BitwiseCopyable {
     /// A disturbance of the leader that is so short that the job must keep running.
     case ripple
     case control
+    /// A host of the initial list loses its disk, and runs `electctl init` again.
+    case initAgain
 
     init?(name: some StringProtocol) {
         guard let fault = Self.allCases.first(where: { "\($0)" == name }) else { return nil }
@@ -69,7 +71,7 @@ package enum Fault: Int, CaseIterable, Sendable, BitwiseCopyable {
     /// The protocol does not survive copied disks and older images (R23, copies and old images), and
     /// only real sessions reject replayed datagrams. The other faults here need checks of their own.
     private static let ofSpecialProfiles: [Fault] = [
-        .clone, .rollback, .replay, .readiness, .turnover, .upkeep, .ripple,
+        .clone, .rollback, .replay, .readiness, .turnover, .upkeep, .ripple, .initAgain,
     ]
 
     /// Whether the fault comes at random times. The others strike a packet, a write, a sync, a timer
@@ -78,7 +80,7 @@ package enum Fault: Int, CaseIterable, Sendable, BitwiseCopyable {
         switch self {
         case .cut, .crash, .power, .freeze, .drift, .blackout, .rot, .wipe, .transfer, .stop,
             .membership, .clone, .rollback, .move, .recovery, .upgrade, .readiness, .helper, .unit,
-            .systemd, .fullRun, .check, .ripple, .turnover, .upkeep, .control:
+            .systemd, .fullRun, .check, .ripple, .turnover, .upkeep, .control, .initAgain:
             true
         case .loss, .duplication, .delay, .damage, .halfStep, .halfFreeze, .slowSync, .failedSync,
             .hangingSync, .tornWrite, .lateTimer, .hint, .replay, .overtake, .midRound, .halfAction:
@@ -105,6 +107,7 @@ package enum Fault: Int, CaseIterable, Sendable, BitwiseCopyable {
         case .lateTimer: "timers fire late"
         case .blackout: "all hosts go down at once"
         case .wipe: "hosts lose their disks"
+        case .initAgain: "founders lose their disks, and run init again"
         case .transfer: "leadership is handed over"
         case .stop: "hosts are stopped or restarted by operators"
         case .membership: "members change"

@@ -78,7 +78,10 @@ extension World {
     /// Whether the plan lets a fault destroy the record of this host now.
     func mayLoseDisk(_ host: Int) -> Bool {
         guard plan.keepsMajority else { return true }
-        guard history.newest != nil else { return false }
+        return history.newest != nil && canElect(withoutDiskOf: host)
+    }
+
+    func canElect(withoutDiskOf host: Int) -> Bool {
         var afterLoss = self
         afterLoss.hosts[host].staysDown = true
         // A host whose record has rotted keeps running, and notices the loss only at its next start.

@@ -16,6 +16,8 @@ extension World {
             case .ripple: tolerableFaultInterval...tolerableFaultInterval * 2
             case .blackout: plan.lease * 4...plan.lease * 32
             case .wipe, .recovery: plan.lease * 6...plan.lease * 40
+            // The short intervals let this fault strike during the first election too.
+            case .initAgain: plan.lease / 50...plan.lease * 40
             default: plan.lease / 2...plan.lease * 12
             }
         schedule(.fault(fault), after: faultPRNG.pickLogUniform(interval))
@@ -38,6 +40,7 @@ extension World {
         case .drift: changeClockRate(of: host)
         case .rot: rotRecord(on: host)
         case .wipe: wipeDisk(of: host)
+        case .initAgain: wipeDiskAndRunInit(on: faultPRNG.below(plan.founderCount))
         case .clone: cloneDisk(of: host)
         case .rollback: saveOrRestoreImage(of: host)
         case .move: changeAddress(of: host)

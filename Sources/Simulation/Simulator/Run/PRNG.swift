@@ -28,6 +28,7 @@ struct PRNG: RandomNumberGenerator {
         case jobCircumstances = 23
         case recurringFault = 24
         case trial = 25
+        case initAgain = 26
     }
 
     /// Keeps the number of a stream from cancelling out an equal seed.

@@ -20,6 +20,7 @@ extension World {
             playBrokenPathTrial()
         } else {
             playStrangerTrial()
+            playForgottenClusterTrial()
         }
     }
 

@@ -10,6 +10,7 @@ EXTENDS Trace
 TheNames == 3
 TheSpares == 0
 TheWipes == 0
+TheRejoin == "join"
 TheBallots == {1, 2}
 TheVoterSets == {}
 TheFounded == TRUE

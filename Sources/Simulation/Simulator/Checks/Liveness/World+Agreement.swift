@@ -15,8 +15,8 @@ extension World {
     ///
     /// An election may have to begin with an older decree, namely the newest one that a majority of
     /// its own voters holds. That decree and each later one then needs a living majority, and a
-    /// living voter that may lead (R22, leaving). Before the first decree, all founders are needed
-    /// with their disks.
+    /// living voter that may lead (R22, leaving). Before the first decree, every listed host must be
+    /// a founder, and a majority of the voters among them must have kept their disks.
     func canElect(in cluster: Int) -> Bool {
         func isLiving(_ node: NodeID) -> Bool {
             hosts.contains {
@@ -30,9 +30,9 @@ extension World {
                     && clusterIndex(of: $0.index) == cluster
             }
         }
-        let founders = hosts.prefix(plan.founderCount)
+        let founders = listedHosts
         guard histories[cluster].newest != nil else {
-            return founders.allSatisfy { $0.hasFirstIdentity }
+            return founders.allSatisfy(\.isFounder) && keepsFirstVoters()
         }
         for decree in histories[cluster].chosen.reversed() {
             let hasCandidate = decree.quorum.voters.contains {
@@ -76,4 +76,7 @@ extension World {
 extension Host {
     /// Whether the host is still the node that it was at the beginning of the world.
     fileprivate var hasFirstIdentity: Bool { incarnation == 0 }
+
+    /// Whether `electctl init` has prepared the present identity of this listed host.
+    fileprivate var isFounder: Bool { hasFirstIdentity || record?.origin ?? .join != .join }
 }

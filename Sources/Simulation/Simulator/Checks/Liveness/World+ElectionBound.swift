@@ -15,7 +15,9 @@ extension World {
         let attempts = plan.profile == .far ? 6 : 1
         // A promise, an Accept and the decree may each have to cross a narrow link.
         let transfers = plan.decreeTransferTime * 3
-        return longestElectionAttempt * attempts + longestReconnection + transfers
+        let isFounding = plan.has(.initAgain) && history.newest == nil
+        let listening = isFounding ? plan.settings.listeningTime : .zero
+        return longestElectionAttempt * attempts + longestReconnection + transfers + listening
     }
 
     private var longestElectionAttempt: TimeSpan {

@@ -7,9 +7,9 @@ import Paxos
 
 extension World {
     /// Gives the host an empty state directory, and returns its first record. The host is then a new
-    /// node (R2, identity), which can only ask to join (R20).
+    /// node (R2, identity), which can only ask to join unless `electctl init` prepares it (R20).
     @discardableResult
-    mutating func createIdentity(on host: Int) -> Record {
+    mutating func createIdentity(on host: Int, origin: Origin = .join) -> Record {
         // A copy of this state directory may already have used the next incarnation.
         let owner = hosts[host].stateOwner
         let usedIncarnations = hosts.filter { $0.stateOwner == owner }.map(\.incarnation)
@@ -19,7 +19,7 @@ extension World {
             secret: SecretKey(host: owner, incarnation: incarnation),
             usesRealSessions: plan.usesRealSessions
         )
-        let record = Record(node: node, origin: .join)
+        let record = Record(node: node, origin: origin)
         hosts[host].incarnation = incarnation
         hosts[host].node = node
         hosts[host].member.id = node

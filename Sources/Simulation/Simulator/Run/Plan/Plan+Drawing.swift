@@ -35,7 +35,12 @@ extension Plan {
         var detailPRNG = PRNG(seed: seed, stream: .profileDetails)
         // Each number of founders has a weight, so that half of the clusters have three.
         let usualCount = prng.pick(weighted: [1: 1, 2: 1, 3: 6, 4: 1, 5: 2, 7: 1])
-        self.init(seed: seed, profile: profile, faults: profile.drawFaults(&prng))
+        var faults = profile.drawFaults(&prng)
+        // Half of the worlds with lost disks get this fault too, unless they may have several clusters.
+        let hasOneCluster = !faults.contains(.recovery) && !faults.contains(.clone)
+        var initPRNG = PRNG(seed: seed, stream: .initAgain)
+        if faults.contains(.wipe), hasOneCluster, initPRNG.flipCoin() { faults.append(.initAgain) }
+        self.init(seed: seed, profile: profile, faults: faults)
         self.overrides = overrides
         drawFounders(usualCount: usualCount, &detailPRNG)
         if profile == .clones { copyCount = 2 }

@@ -24,6 +24,7 @@ extension TLATraceWriter {
             TheNames == \(plan.memberCount)
             TheSpares == \(plan.spareCount)
             TheWipes == \(identitiesPerHost - 1)
+            TheRejoin == "\(plan.has(.initAgain) ? "bootstrap" : "join")"
             TheBallots == {\(ballotNumbers.values.sorted().commaSeparated)}
             TheVoterSets == {\(voterSets.sorted().commaSeparated)}
             TheFounded == FALSE
