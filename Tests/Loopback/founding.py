@@ -6,7 +6,7 @@ import shutil
 import pytest
 
 from harness.electctl import does, hand_over
-from harness.hosts import LONG_LEASE, Cluster, Host, free_ports
+from harness.hosts import EXPIRING_LEASE, LONG_LEASE, Cluster, Host, loopback
 from harness.membership import configure, count, found, join, wait_for
 from harness.paths import PROGRAMS
 from harness.waiting import eventually
@@ -59,7 +59,7 @@ def first_host_loses_its_volume(leads: bool) -> None:
 @pytest.mark.slow
 def all_listed_hosts_lose_their_volumes() -> None:
     """the listed hosts could elect each other at once, but the later voters reach them first"""
-    with Cluster(PROGRAMS, [f"127.0.0.1:{port}" for port in free_ports(5)], election=LONG_LEASE) as cluster:
+    with Cluster(PROGRAMS, loopback(5), election=LONG_LEASE) as cluster:
         listed = cluster.hosts[:3]
         original = grow(listed, cluster.hosts[3:], voters=5)
         for host in listed:
@@ -111,3 +111,76 @@ def only_create_skips_the_wait() -> None:
             (host.state / name).unlink()
         init(host, [host])
         assert not (host.state / "new-cluster").exists()
+
+
+def says(host: Host, text: str) -> None:
+    """Waits until the status gives this reason for the blocked election."""
+    eventually(f"{host.name} answers", lambda: host.electctl("status")[0] == 4)
+    eventually(f"{host.name} says '{text}'", lambda: text in host.status()["text"])
+    assert host.status()["cause"] == "genesis"
+
+
+@pytest.mark.case
+def host_has_another_list() -> None:
+    """the status names the host and both lists, and its advice leads to a cluster"""
+    with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
+        first, second, third = cluster.hosts
+        for host in cluster.hosts:
+            host.prepare(cluster.members + (["n4=127.0.0.1:9"] if host is third else []))
+            host.start()
+        for host in first, second:
+            says(host, "n3 has the initial members n1, n2, n3, n4, and this host has n1, n2, n3")
+            says(host, "stop electd, remove its state directory, run 'electctl init'")
+        lose_volume(third)
+        third.prepare(cluster.members)
+        third.start()
+        cluster.agreed()
+
+
+@pytest.mark.case
+def host_runs_without_init() -> None:
+    """the status names the host, also on a witness, and its advice leads to a cluster"""
+    with Cluster(PROGRAMS, election=EXPIRING_LEASE) as cluster:
+        first, witness, third = cluster.hosts
+        configure(witness, "[Node]\nRole=witness")
+        for host in first, witness:
+            host.prepare(cluster.members)
+        for host in cluster.hosts:
+            host.start()
+        for host in first, witness:
+            says(host, "n3 was started without 'electctl init'; next: stop electd there, run 'electctl init'")
+        third.kill()
+        third.prepare(cluster.members)
+        third.start()
+        cluster.agreed()
+
+
+@pytest.mark.case
+@pytest.mark.slow
+def host_has_stopped_again() -> None:
+    """a host that has answered once is missing again when it stops, and the cluster arises when it returns"""
+    with Cluster(PROGRAMS) as cluster:
+        first, second, third = cluster.hosts
+        cluster.prepare()
+        first.start()
+        third.start()
+        says(first, "waiting for n2, to create")
+        third.kill()
+        second.start()
+        says(first, "waiting for n3, to create")
+        third.start()
+        cluster.agreed()
+
+
+@pytest.mark.case
+def no_host_may_lead() -> None:
+    """the status says that the first election has no candidate, and its advice leads to a cluster"""
+    with Cluster(PROGRAMS, loopback(1), election=LONG_LEASE) as cluster:
+        (host,) = cluster.hosts
+        configure(host, "[Node]\nPriority=0")
+        found(host)
+        says(host, "has priority 0; next: change Role= or Priority=")
+        host.kill()
+        configure(host, "")
+        host.start()
+        cluster.agreed()

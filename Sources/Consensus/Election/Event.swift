@@ -80,7 +80,8 @@ extension Event: CustomStringConvertible {
             "\(node) lists other initial members than this host, "
                 + (theirs.isEmpty ? "" : "\(theirs.joined(separator: " ")) and not ")
                 + "\(ours.joined(separator: " ")); run \(command: "electctl init") with the same --member "
-                + "options on every host"
+                + "options on every host, but where the list is wrong, stop electd and remove its "
+                + "state directory first"
         case .foundedBefore(let node, let theirs, let ours):
             "\(node) names other members than this host, \(theirs.joined(separator: " ")) and not "
                 + "\(ours.joined(separator: " ")); the cluster exists already, and a host that is "

@@ -138,6 +138,14 @@ struct FounderTests {
         #expect(host.replica.view(at: host.now).missing == [])
     }
 
+    @Test("a founder that has greeted once, and then falls silent, is missing again")
+    func silentAgain() {
+        var host = blank(.bootstrap(names))
+        #expect(host.replica.view(at: host.now).missing == [])
+        host.pass(.seconds(2))
+        #expect(host.replica.view(at: host.now).missing == ["asker", "other"])
+    }
+
     @Test("only a founder accepts the first decree (R20)", arguments: [true, false])
     func accepts(_ isFounder: Bool) {
         var host = blank(isFounder ? .bootstrap(names) : .join)
