@@ -73,7 +73,8 @@ public enum LocalRequest: Hashable, Sendable {
     case members([MemberEntry], id: RequestID)
     /// Whether programs hold this host's leadership, and the hints that it sends to the others.
     case report(LocalJob)
-    /// Whether this host's tests of its disk pass. The replica only tells the other members.
+    /// Whether this host's tests of its disk pass. The replica tells the other members, so that
+    /// the leader does not hand over to this host.
     case reportDisk(canStore: Bool)
     /// The programs have not let go, so this host stays the leader. Each command that waits for the
     /// hand-over is refused with this reason.

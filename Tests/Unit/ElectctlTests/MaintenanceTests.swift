@@ -61,6 +61,26 @@ struct MaintenanceTests {
         #expect(!isYes(survey { $0.status.stateError = "record is gone" }.isBack()))
     }
 
+    @Test(
+        "the leader may stop although its first standby cannot store its state, which electd skips"
+    )
+    func unwritableStandby() {
+        var check = MaintenanceCheck.healthy
+        for name in ["db4", "db5"] {
+            var member = check.status.members[0]
+            member.name = name
+            check.status.members.append(member)
+        }
+        let names = check.status.members.map(\.name)
+        check.probes = names.map { name in
+            let ways = names.filter { $0 != name }.map { Way(to: $0, roundTrip: 1) }
+            return MeasuredHost(name: name, answered: true, ways: ways)
+        }
+        #expect(check.mayStop("db2") == .yes("a quorum remains, and db1 is ready to take over"))
+        check.status.unwritable = ["db1"]
+        #expect(check.mayStop("db2") == .yes("a quorum remains, and db4 is ready to take over"))
+    }
+
     @Test("a voter counts only if it answers now and stores decrees", arguments: ["db1", "db2"])
     func quorum(name: String) {
         let no = Verdict.no("1 voter would be left, and a quorum needs 2; bring back db3 first")

@@ -3,8 +3,8 @@
 import Election
 import Paxos
 
-// Whether this host can store its state is only reported. A host whose test fails keeps its vote and
-// its leadership, because the fault may pass before the next record is written.
+// A host whose test fails gets no hand-over. However, it keeps its vote and its leadership, because the
+// fault may pass before the next record is written.
 //
 //     test ──▶ RecordWriter.fault ──▶ replica ── acks and heartbeats ──▶ the status of every member
 
