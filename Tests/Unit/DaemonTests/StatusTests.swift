@@ -89,6 +89,16 @@ struct StatusReportTests {
         #expect(status.text.hasSuffix("priority 0; next: start db3, or repair the network"))
     }
 
+    @Test("while a newer decree waits, the status advises neither a recovery nor a new cluster")
+    mutating func newerDecreeWaits() {
+        var outdated = view(decree, reachable: 0)
+        outdated.isNewerDecreeWaiting = true
+        let status = report.status(answer(.unsure, decree), outdated, sequence: 1, at: .zero)
+        #expect(status.cause == "electing")
+        #expect(status.diagnosis?.problems.map(\.remedy) == ["wait for two leases"])
+        #expect(status.diagnosis?.problems.compactMap(\.lastResort) == [])
+    }
+
     @Test("a follower names the leader, its address and its labels")
     mutating func follower() {
         let status = report.status(
