@@ -385,3 +385,19 @@ def forgotten_key_file_on_two_later_hosts():
         await_end(*everyone)
         for host in later:
             site.assert_locked_out(first_token, host)
+
+
+@pytest.mark.case
+def missed_rotation_is_always_named() -> None:
+    """a host that has missed a rotation blames the key, even if a member that it does not know has called last"""
+    with new_site() as site:
+        site.stop(site.db3)
+        does(site.db1, "key", "rotate", "--force")
+        site.pass_key(site.db2, site.app1)
+        for guest in site.guests:
+            set_up(guest, "join", token_of(site.db1))
+        start(site.db3)
+        eventually("db3 names the key", lambda: "another cluster key" in site.db3.status()["text"])
+        for _ in range(20):
+            time.sleep(0.1)
+            assert "another cluster key" in site.db3.status()["text"]

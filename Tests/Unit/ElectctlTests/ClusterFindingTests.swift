@@ -71,6 +71,23 @@ struct ClusterFindingTests {
         #expect(problems[0].remedy.hasPrefix("wait until db3 has a vote"))
     }
 
+    @Test("observers that wait for a vote are sent to a setting only if that setting is the cause")
+    mutating func waitingForVotes() {
+        status.answer.leader = status.members[0].name
+        status.quorum.voters = 1
+        for index in [1, 2] {
+            status.members[index].role = .observer
+            status.members[index].waitsFor = .voter
+            status.members[index].up = true
+        }
+        status.settings = ClusterSettings()
+        #expect(problems.last?.remedy.hasSuffix("if this lasts, run 'electctl doctor'") == true)
+        status.settings?.maxVoters = 1
+        #expect(problems.last?.remedy.hasPrefix("run 'electctl set max-voters=3'") == true)
+        status.settings?.autoPromote = false
+        #expect(problems.last?.remedy.hasPrefix("run 'electctl set auto-promote=yes'") == true)
+    }
+
     @Test("a recovered witness reports that no job runs, whether or not it has heard of one")
     mutating func recoveredWitnessReportsOutage() {
         status.answer.leader = status.members[0].name

@@ -86,6 +86,8 @@ struct StatusPageTests {
         #expect(
             page().contains("\nChanged  3min ago: db1 was drained\nOutage   ended 5s ago: why\n")
         )
+        entry.wasLearnedLate = true
+        #expect(page().contains("\nChanged  db1 was drained\n"))
         status.answer = Samples.answer(.unsure)
         #expect(page().contains("\nLeader   unknown for 3min\n"))
     }

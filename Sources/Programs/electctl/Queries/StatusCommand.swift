@@ -109,10 +109,9 @@ extension Status {
             "Leader   \(paint.good(leader.printable))\(tenure), epoch \(answer.epoch)", quorum,
         ]
         if let change, Cause(name: change.cause) != .down {
-            let time =
-                change.wasLearnedLate == true
-                ? "while this host was away" : "\(age(of: change.time, at: now)) ago"
-            lines.append("Changed  \(time): \(change.message)".printable)
+            // A host that has learned of the change late does not know when it happened.
+            let time = change.wasLearnedLate == true ? "" : "\(age(of: change.time, at: now)) ago: "
+            lines.append("Changed  \(time)\(change.message)".printable)
         }
         if let outage {
             let age = brief(now, minus: outage.endedBoottime)
