@@ -90,3 +90,18 @@ public struct Configuration: Hashable, Sendable {
 
     package var socket: String { RuntimeFile.socket.path(in: runtimeDirectory) }
 }
+
+extension Configuration {
+    /// Set if `Address=` has more addresses than a member can have. The reader accepts such a file,
+    /// because earlier releases did, and electd must still start with it.
+    package var addressProblem: ConfigurationProblem? {
+        let most = AddressText.perMemberMax
+        guard addresses.count > most, let place = places[.address] else { return nil }
+        return ConfigurationProblem(
+            place: place,
+            message:
+                "Address= has \(addresses.count) addresses, but a member can have only \(most): "
+                + "remove the others"
+        )
+    }
+}

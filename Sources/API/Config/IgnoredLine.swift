@@ -81,7 +81,7 @@ extension Configuration {
     }
 
     private func ignoredAddress(of member: Member) -> IgnoredLine? {
-        let own = addresses.map(\.description)
+        let own = addresses.prefix(AddressText.perMemberMax).map(\.description)
         guard Set(own) != Set(member.addresses) else { return nil }
         let agreed = "address=\(member.addresses.joined(separator: ","))"
         return ignored(.address, agreed, "address=\(own.joined(separator: ","))", of: member)

@@ -6,6 +6,9 @@
 /// other character. A stored decree may have an address from a release without this rule, so
 /// decoders must not apply it.
 package enum AddressText {
+    /// How many addresses a member can have.
+    package static let perMemberMax = 8
+
     package static func isPlain(_ text: some StringProtocol) -> Bool {
         text.utf8.allSatisfy { HostName.isPart($0) || "_:%[]".utf8.contains($0) }
     }

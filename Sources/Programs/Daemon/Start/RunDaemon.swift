@@ -64,6 +64,9 @@ public func runDaemon(_ options: Options) -> Int32 {
         let settings = try RunSettings(configuration, environment)
         if options.checksOnly {
             try configuration.requireUser()
+            if let problem = configuration.addressProblem {
+                throw Failure(.configuration, problem.description)
+            }
             var journal = JournalLines(environment)
             for line in configuration.absentAddresses + configuration.invalidUnitNames {
                 journal.log(.warning, line)

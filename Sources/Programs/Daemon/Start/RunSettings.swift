@@ -86,8 +86,8 @@ extension Configuration {
             id: node,
             role: role.electionRole,
             priority: UInt16(clamping: priority),
-            // `init` refuses a longer list, but a host may listen on more addresses, and the files
-            // that an earlier release has accepted must still start.
+            // The setup commands refuse a longer list, but a host may listen on more addresses, and
+            // the files that an earlier release has accepted must still start.
             addresses: Array(addresses.prefix(MemberEntry.addressLimit)),
             labels: labels.map { Election.Label(key: $0.key, value: $0.value) }
         )

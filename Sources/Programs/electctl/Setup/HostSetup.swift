@@ -75,6 +75,9 @@ struct HostSetup: ~Copyable {
 
     /// Compares the host with the command, and notes what is missing.
     mutating func plan(for cluster: String) throws(Failure) {
+        if state?.member == nil, let problem = configuration.addressProblem {
+            throw Failure(.configuration, problem.description)
+        }
         try checkState(for: cluster)
         try planSetting(.clusterName, cluster, has: configuration.clusterName)
         try applyOptions()

@@ -207,5 +207,8 @@ extension Token {
 @Sendable private func reachable(_ text: String) throws -> String {
     let addresses = try OperatorValue.reachable(text)
     if addresses.isEmpty { throw ValidationError("write an address, as in 10.0.0.1") }
+    guard addresses.count <= MemberEntry.addressLimit else {
+        throw ValidationError("a member can have only \(MemberEntry.addressLimit) addresses")
+    }
     return text
 }
