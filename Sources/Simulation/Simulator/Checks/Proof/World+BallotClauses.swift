@@ -47,10 +47,12 @@ extension World {
     }
 
     /// A majority has promised the ballot of each proposal (R13, proposing). The first decree needs
-    /// the promises of all founders (R10, founding).
+    /// the promises of all founders in the ballot's Prepare (R10, founding). Those differ from the
+    /// decree's members if it was first proposed before a founder lost its disk.
     func proposalsArePrepared(_ accept: Accept<Decree>, in cluster: Int) {
         let previous = histories[cluster].chosen(accept.slot - 1)
-        let asked = previous?.quorum.voters ?? accept.value.state.members.map(\.id)
+        let founders = accept.slot == 1 ? history.foundersByBallot[accept.ballot] : nil
+        let asked = previous?.quorum.voters ?? founders ?? accept.value.state.members.map(\.id)
         let missing = asked.filter { highestPromise(of: $0, before: accept) < accept.ballot }
         let isPrepared = previous == nil ? missing.isEmpty : missing.count * 2 < asked.count
         guard !isPrepared else { return }
