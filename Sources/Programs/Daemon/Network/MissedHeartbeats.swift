@@ -34,6 +34,11 @@ struct MissedHeartbeats {
 }
 
 extension Node {
+    /// Has the sessions call a member if it does not answer the heartbeat that has just been sent.
+    func expectAck(from node: NodeID, at now: Instant) {
+        network.expect(node, at: now + replica.inspect { $0.usualRoundTrip(to: node) })
+    }
+
     /// Has the sessions call the leader if this message from it turns out to be the last one.
     func expectHeartbeat(ifLeader node: NodeID, at now: Instant) {
         guard publisher.published.standing == .follower, let decree = publisher.published.decree,
