@@ -141,48 +141,34 @@ def ctrl_c_ends_a_script(is_waiting):
 
 
 @pytest.mark.case
-def reports_a_missing_program_line():
-    """run warns, and doctor reports the program until it is listed"""
-    with alone(election=LONG_LEASE) as host, forever(host, "exec sleep 600", "--as", "app") as run:
-        assert b"add Program=app to [Ready]" in run.stdout.readline()
-        assert "ready-program-unlisted" in findings(host)
-        configure(host, "[Paths]", "[Ready]\nProgram=app\n[Paths]")
-        host.send(signal.SIGHUP)
-        assert "ready-program-unlisted" not in findings(host)
+def needs_no_program_line() -> None:
+    """doctor remarks only on a command that is not permanent, and only until it is listed"""
+    with alone(election=LONG_LEASE) as host, forever(host, JOB, "--as", "app") as run:
+        assert run.stdout.readline() == b"start\n"
+        assert "ready-program-unlisted" not in findings(host) and "Program=" not in host.journal
+        with started(host, "run", "--", "sh", "-c", JOB) as once:
+            assert next_line(once) == "start"
+            assert "ready-program-unlisted" in findings(host)
+            configure(host, "[Paths]", "[Ready]\nProgram=run\n[Paths]")
+            host.send(signal.SIGHUP)
+            assert "ready-program-unlisted" not in findings(host)
 
 
 @pytest.mark.case
-@pytest.mark.slow
-def fails_over_without_a_program_line() -> None:
-    """a command that finishes moves nothing, but after a crash the host on which run is waiting takes over"""
-    with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
-        leader = cluster.start()
-        standby = cluster.others(leader)[-1]
-        with forever(standby, JOB) as waiting:
-            with forever(leader, "exit 0", "--as", "finishes") as run:
-                assert run.wait(PATIENCE) == 0
-            with forever(leader, "exit 1") as run:
-                assert run.wait(PATIENCE) == 1
-            complaint = f"run has crashed on the leader {leader.name}"
-            eventually("the complaint", lambda: standby.electctl("status")[1].startswith(complaint))
-            assert next_line(waiting) == "start"
-            eventually("a healthy job", lambda: standby.electctl("job")[0] == 0)
-
-
-@pytest.mark.case
-@pytest.mark.slow
-def one_command_hides_no_crash_of_another() -> None:
-    """although both have the default name"""
-    with alone(election=LONG_LEASE) as host, forever(host, JOB) as other:
-        assert next_line(other) == "start"
-        script = "echo start; read line"
-        with forever(host, script) as run:
+def finished_work_outlasts_a_restart() -> None:
+    """the status says that the command has finished, until it runs again"""
+    with alone(election=LONG_LEASE) as host:
+        with forever(host, "exit 0", "--as", "app") as run:
+            assert run.wait(PATIENCE) == 0
+        headline = f"no job runs on {host.name} (app has finished)"
+        eventually("the remark", lambda: host.electctl("status")[1].startswith(headline))
+        host.send(signal.SIGUSR1)
+        host.ended()
+        host.start()
+        eventually("the remark again", lambda: host.electctl("status")[1].startswith(headline))
+        with forever(host, JOB, "--as", "app") as run:
             assert next_line(run) == "start"
-            run.stdin.close()
-            assert run.wait(PATIENCE) == 1
-        eventually("the complaint", lambda: host.electctl("status")[1].startswith("run has crashed"))
-        with forever(host, script):
-            eventually("a healthy job", lambda: host.electctl("job")[0] == 0)
+            assert "finished" not in host.electctl("status")[1]
 
 
 @pytest.mark.case

@@ -26,6 +26,8 @@ package struct JobFacts: Equatable {
     package var isHolderStopping = false
     /// The failure to report if the leader lacks a part of the job, although the rest may run.
     package var missingPart: JobState?
+    /// The permanent programs that have completed their work on this leader.
+    package var finishedPrograms: [String] = []
     /// Whether the daemon has just restarted, and still waits for programs to reconnect.
     package var awaitsHolders = false
     /// Whether a program may still be working, although it has lost its connection or is overdue.
@@ -65,6 +67,10 @@ extension JobState {
             job = JobState(.stopping, cause: .other("a program is waiting for its work to end"))
         } else if job.kind == .running, facts.areHoldersOneOff, facts.report.all(.running).isEmpty {
             job = JobState(.running, cause: .oneOffRun)
+        } else if job.kind == .running || job.kind == .none, !facts.finishedPrograms.isEmpty {
+            let names: String = facts.finishedPrograms.joined(separator: ", ")
+            let remark = "\(names) \(facts.finishedPrograms.count == 1 ? "has" : "have") finished"
+            job = JobState(job.kind, cause: .other(remark))
         }
         var reason = job.reason
         let canEnd = reason.cause != .cannotEnd

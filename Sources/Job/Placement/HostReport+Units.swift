@@ -22,6 +22,15 @@ extension HostReport {
             && wanted.contains { units.contains($0) && !other.units.contains($0) }
     }
 
+    func hasProgram(missingOn other: HostReport) -> Bool {
+        !programs.allSatisfy(other.programs.contains)
+    }
+
+    /// A host that has another program instead does not count, because a release may rename one.
+    func hasOnlySomePrograms(of other: HostReport) -> Bool {
+        other.hasProgram(missingOn: self) && !hasProgram(missingOn: other)
+    }
+
     /// Whether one of these permanent programs is not waiting on the host.
     func lacksAny(of names: [String]) -> Bool {
         !names.allSatisfy { name in programs.contains { $0.name == name } }

@@ -32,13 +32,14 @@ struct TrackRecord: Hashable, Sendable {
         }
     }
 
-    /// - Parameter wasUnready: Whether the former leader has handed over because it was not ready.
-    mutating func changeLeader(from former: NodeID, to next: NodeID, wasUnready: Bool) {
+    /// - Parameter hasGivenUp: Whether the former leader has handed over because it was not ready,
+    ///   or lacked a program.
+    mutating func changeLeader(from former: NodeID, to next: NodeID, hasGivenUp: Bool) {
         // A short run that ends in unreadiness proves nothing, because a bad release starts too.
-        if outcome == .steady || (outcome == .runs && !wasUnready) {
+        if outcome == .steady || (outcome == .runs && !hasGivenUp) {
             provenHosts.append(former)
         }
-        if !wasUnready {
+        if !hasGivenUp {
             failedLeaders = 0
         } else if outcome == .fails {
             failedLeaders += 1

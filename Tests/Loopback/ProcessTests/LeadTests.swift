@@ -59,17 +59,16 @@ extension ProcessTests {
         private let application = Application()
         private let listed = "[Ready]\nProgram=app"
 
-        @Test("the call logs its steps, an absent daemon and a missing Program= line, once each")
+        @Test("the call logs its steps and an absent daemon, once each")
         func warnings() async throws {
             let cluster = try Cluster(["n1"])
             let call = application.start(at: cluster.hosts[0].socket)
             try await application.wait(for: "waiting for electd at \(cluster.hosts[0].socket)")
             _ = try cluster.startAll()
             try await application.wait(for: "work")
-            try await application.wait(for: "electd.conf does not list the program 'app'")
             try await application.wait(for: "'app' is waiting until this host leads")
             try await application.wait(for: "starting the work of 'app' under epoch 1")
-            #expect(application.messages.count == 4)
+            #expect(application.messages.count == 3)
             application.record("may end")
             call.cancel()
             await #expect(throws: CancellationError.self) { try await call.value }

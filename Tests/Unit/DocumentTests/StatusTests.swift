@@ -74,6 +74,8 @@ struct StatusTests {
         status.readyCommand = "systemctl restart electd.service"
         status.job = job
         status.withoutJob = ["db3"]
+        status.withoutProgram = ["db3"]
+        status.awaitedPrograms = ["app"]
         status.unattachedUnits = ["a.service"]
         status.secondCopies = ["a.service"]
         status.ignoredNames = ["job"]

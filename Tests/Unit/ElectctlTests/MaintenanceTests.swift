@@ -95,6 +95,19 @@ struct MaintenanceTests {
         #expect(!isYes(survey { $0.setJob(.unknown) }.isBack()))
     }
 
+    @Test("a deployment may add a program on the standbys, but waits for one that has gone")
+    func deployment() {
+        func failing(_ cause: JobReason.Cause) -> MaintenanceCheck {
+            survey { $0.status.job = JobStatus(JobState(.failed, cause: cause), in: $0.status) }
+        }
+        var added = failing(.missingPrograms(["new"]))
+        #expect(isYes(added.isBack()))
+        added.status.unready = ["db2"]
+        #expect(!isYes(added.isBack()), "the leader's Program= lists it")
+        #expect(!isYes(failing(.crashedPrograms(["app"])).isBack()))
+        #expect(!isYes(survey { $0.status.awaitedPrograms = ["app"] }.isBack()))
+    }
+
     @Test("the remaining voters must reach each other")
     func paths() {
         #expect(!isYes(survey { $0.probes[0].ways.removeLast() }.mayStop("db2")))
@@ -116,6 +129,7 @@ struct MaintenanceTests {
             ("has priority 0", { $0.status.members[0].priority = 0 }),
             ("is not ready", { $0.status.unready = ["db1"] }),
             ("lacks the job", { $0.status.withoutJob = ["db1"] }),
+            ("lacks a program", { $0.status.withoutProgram = ["db1"] }),
             ("lacks vip.service", { $0.status.missingUnits = [address] }),
         ]
         for (reason, change) in cases {

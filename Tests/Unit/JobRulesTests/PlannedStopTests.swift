@@ -112,7 +112,8 @@ import Testing
     func crashLoop() {
         for count in 1...4 {
             _ = restart(after: 1)
-            #expect(host.jobs.readiness.crashes.looping(at: host.now) == (count < 4 ? [] : ["app"]))
+            let cause: JobReason.Cause? = host.jobs.readiness.outages.cause(at: host.now)
+            #expect(cause == (count < 4 ? nil : .failingPrograms(["app"])))
         }
     }
 

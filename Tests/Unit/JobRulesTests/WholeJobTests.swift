@@ -11,6 +11,10 @@ struct WholeJobTests {
 
     init() { host.change { $0.facts.files.hasJob = false } }
 
+    private var failure: JobState? {
+        host.jobs.local.state.flatMap { $0.kind == .failed ? $0 : nil }
+    }
+
     @Test("a listed program is missing after a grace, but not while it reports that it is unready")
     func missingProgram() {
         var ready = ReadySettings()
@@ -18,12 +22,12 @@ struct WholeJobTests {
         host.jobs.configure(ready, leads: false, at: host.now)
         host.state("web")
         host.pass(2999)
-        #expect(host.jobs.missingPart(virtualIP: nil, at: host.now) == nil)
+        #expect(failure == nil)
         host.pass(1)
         let missing = JobState(.failed, cause: .missingPrograms(["mail"]))
-        #expect(host.jobs.missingPart(virtualIP: nil, at: host.now) == missing)
+        #expect(failure == missing)
         host.state("mail", "warming up")
-        #expect(host.jobs.missingPart(virtualIP: nil, at: host.now) == nil)
+        #expect(failure == nil)
     }
 
     @Test(
@@ -46,7 +50,7 @@ struct WholeJobTests {
 
     @Test(
         "a program that exits twice on the leader is failing until it has worked for three seconds",
-        arguments: [(work: 5, isLoop: true), (9_999, true), (10_000, false)]
+        arguments: [(work: 5, isLoop: true), (59_999, true), (60_000, false)]
     )
     func crashLoop(work: Int, isLoop: Bool) {
         var ready = ReadySettings()
@@ -55,41 +59,21 @@ struct WholeJobTests {
         func start() {
             host.change { $0.jobs.readiness.record("app", failure: nil, from: 1, at: $0.now) }
         }
-        func part() -> JobState? { host.jobs.missingPart(virtualIP: nil, at: host.now) }
 
         for _ in 1...2 {
             start()
-            #expect(part() == nil)
+            #expect(failure == nil)
             host.pass(work)
             host.change { $0.jobs.close(1) }
             host.pass(1000)
         }
         let expected = isLoop ? JobState(.failed, cause: .failingPrograms(["app"])) : nil
-        #expect(part() == expected)
+        #expect(failure == expected)
         start()
         host.pass(2999)
-        #expect(part() == expected)
+        #expect(failure == expected)
         host.pass(1)
-        #expect(part() == nil)
-    }
-
-    @Test("one restart of each of two programs is no crash loop")
-    func twoPrograms() {
-        var crashes = ProgramCrashes()
-        for (exited, looping) in [("web", []), ("mail", []), ("web", ["web"])] {
-            crashes.update(exited: [exited], isWorking: false, at: .zero)
-            #expect(crashes.looping(at: .zero) == looping)
-        }
-    }
-
-    @Test("a crash loop is forgotten after two minutes as a standby")
-    func oldCrashLoop() {
-        var crashes = ProgramCrashes()
-        for _ in 1...2 { crashes.update(exited: ["app"], isWorking: false, at: .zero) }
-        for (age, names) in [(TimeSpan.seconds(119), ["app"]), (.seconds(120), [])] {
-            crashes.update(exited: [], isWorking: false, at: .zero + age)
-            #expect(crashes.looping(at: .zero + age) == names)
-        }
+        #expect(failure == nil)
     }
 
     @Test("a one-off run beside a permanent program leaves the job permanent")

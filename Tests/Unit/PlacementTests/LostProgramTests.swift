@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
+import Paxos
 import Testing
 
 @testable import Placement
 
-@Suite("the successor of a leader whose program has crashed") struct LostProgramTests {
+@Suite("which host should run the programs") struct LostProgramTests {
     /// No host has units, and the program waits only on `c`.
     private let hosts = ThreeHosts {
         $0.a.install()
@@ -15,7 +16,7 @@ import Testing
         $0.c.programs = [Inventory.Item("app")]
     }
 
-    @Test("a program that only a standby has moves nothing")
+    @Test("nothing moves until the leader gives a program up")
     func absence() { #expect(hosts.move == nil) }
 
     @Test("the job goes to a healthy host on which the same program waits, or stays")
@@ -48,5 +49,46 @@ import Testing
         #expect(lost.move == "c no job")
         #expect(lost.with { $0.enqueue(\.c) }.move == "b no job")
         #expect(lost.with { $0.c.programs = [] }.move == "b no job")
+    }
+
+    @Test(
+        "second turns for a program that fails everywhere wait for up to five minutes",
+        arguments: [(failures: 1, seconds: 10), (2, 20), (3, 40), (9, 300)]
+    )
+    func brokenEverywhere(failures: Int, seconds: Int) {
+        var lost = hosts.with { $0.leader.job.lostPrograms = ["app"] }
+        for _ in 0..<failures {
+            lost.observe(.failed)
+            lost.elect(\.a, by: .noJob)
+        }
+        lost.leader.ledFor = .seconds(seconds - 1)
+        #expect(lost.move == "c no job", "a host that has not failed needs no wait")
+        lost.enqueue(\.c)
+        #expect(lost.move == nil)
+        #expect(lost.with { $0.leader.ledFor = .seconds(seconds) }.move == "c no job")
+    }
+
+    @Test("elections and hand-overs prefer the host with the most programs to the priority")
+    func mostPrograms() {
+        var view = hosts.with { $0.b.priority = 1 }
+        view.b.programs = []
+        #expect(view.placement.best(among: view.others)?.name == "c")
+        #expect(view.with { $0.fail() }.move?.hasPrefix("c unready") == true)
+        #expect(view.with { $0.c.fail() }.placement.best(among: view.others)?.name == "b")
+        func rank(of host: HostReport, after leader: HostReport) -> Int {
+            var placement = Placement(me: host.id, hosts: [view.a, view.b, view.c])
+            placement.lastLeader = leader.id
+            return placement.electionRank
+        }
+        #expect(rank(of: view.b, after: view.a) == 1 && rank(of: view.c, after: view.a) == 0)
+        #expect(rank(of: view.b, after: view.c) == 0, "nobody waits for the leader that has failed")
+    }
+
+    @Test("a host with another program instead does not lack the leader's")
+    func renamed() {
+        #expect(hosts.a.hasOnlySomePrograms(of: hosts.c))
+        #expect(
+            !hosts.b.hasOnlySomePrograms(of: hosts.c) && !hosts.c.hasOnlySomePrograms(of: hosts.c)
+        )
     }
 }

@@ -20,8 +20,8 @@ extension Electd {
     ///   leadership after all, the work has 30 s to stop, unless you have cancelled the call.
     ///
     /// - Parameters:
-    ///   - program: the name of this program on all hosts, which `Program=` in electd.conf should list.
-    ///     Another host takes over if the work fails or the process dies.
+    ///   - program: the name of this program on all hosts. Another host takes over if the work
+    ///     keeps failing, or the process stays away.
     ///   - socket: the path of electd's socket, or nil for ``socket``.
     ///   - onOverrun: replaces the exit. It is called on a thread of its own, at most once for each
     ///     run of the work, and the call keeps its hold until the work has ended.

@@ -10,6 +10,10 @@ import Placement
 struct RuntimeJobFiles {
     private var memory = JobMemory()
     private var timerRuns: [Inventory.Item]?
+    private var finished: [String]?
+
+    /// The file with the names of the programs that have finished on this leader, one on each line.
+    fileprivate static let finishedName = "finished"
 
     mutating func save(_ new: JobMemory, in directory: borrowing Directory) {
         if new != memory, directory.set(JobMemory.fileName, to: new.text) { memory = new }
@@ -23,6 +27,12 @@ struct RuntimeJobFiles {
         )
         timerRuns = directory.set(TimerRuns.fileName, to: new.isEmpty ? nil : runs.text) ? new : nil
     }
+
+    mutating func save(finished new: [String], in directory: borrowing Directory) {
+        guard new != finished else { return }
+        let text: String? = new.isEmpty ? nil : new.map { $0 + "\n" }.joined()
+        finished = directory.set(Self.finishedName, to: text) ? new : nil
+    }
 }
 
 extension Directory {
@@ -31,6 +41,11 @@ extension Directory {
     var jobBlock: JobBlock? { text(of: JobBlock.fileName, limit: 64).map(JobBlock.init) }
 
     var jobMemory: String { text(of: JobMemory.fileName, limit: 1 << 18) ?? "" }
+
+    var finishedPrograms: [String] {
+        let names: String = text(of: RuntimeJobFiles.finishedName, limit: 1 << 16) ?? ""
+        return names.split(separator: "\n").map(String.init)
+    }
 
     var timerRuns: [Inventory.Item] {
         let runs = TimerRuns(text: text(of: TimerRuns.fileName, limit: 1 << 16) ?? "")

@@ -51,7 +51,7 @@ package enum Property: String, Sendable {
     // The job runs at least once, and the hosts report it truthfully.
     case jobRunsAgain, jobSurvivesRipples, jobCrossesBrokenPath, jobEscapesProbe
     case stoppingJobIsServed, lostUnitsReturn, fruitlessMovesAreRare, votersKnowTimerRuns
-    case onlyLastingCrashMovesJob, jobStateIsTrue, hostsComeToRest
+    case onlyLastingOutageMovesJob, jobStateIsTrue, hostsComeToRest
 
     /// Whether the property still holds after a disk was copied, or an older image was restored.
     ///

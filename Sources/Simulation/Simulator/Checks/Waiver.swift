@@ -19,7 +19,7 @@ package enum Waiver: String, CaseIterable, Sendable {
     case onlySurvivor = "not checked: a mistaken recovery of the only candidate"
     case slowFailover = "not checked: a mistaken recovery of the leader, with slow disks"
     case longRecovery = "not checked: the return to normal, which would take ten more minutes"
-    case noProgramCrash = "not checked: a crashed program, because fewer than two hosts can lead"
+    case noMissingProgram = "not checked: a missing program, because fewer than two hosts can lead"
     case noProbe = "not checked: a liveness probe, because fewer than two hosts can lead"
     case stoppedClocks = "new leader: the clocks of frozen hosts stood still during a recovery"
     case lateCommand = "new leader: an earlier command took effect"

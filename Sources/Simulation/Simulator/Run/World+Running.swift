@@ -15,7 +15,7 @@ extension World {
         if jobSetup.has(.livenessProbe), jobSetup.has(.program) {
             playLivenessProbeTrial()
         } else if jobSetup.has(.permanentProgram) {
-            playProgramCrashTrial()
+            playMissingProgramTrial()
         } else if plan.profile == .jobs {
             playBrokenPathTrial()
         } else {

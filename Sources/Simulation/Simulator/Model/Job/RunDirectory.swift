@@ -20,6 +20,7 @@ final class RunDirectory {
     var addressNote = AddressNote()
     var holderCount = 0
     var timerRuns: [Inventory.Item] = []
+    var finishedPrograms: [String] = []
     var block: JobBlock?
     var stopRequest: StopRequest?
 

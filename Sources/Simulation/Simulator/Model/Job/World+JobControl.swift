@@ -15,7 +15,8 @@ extension World {
     mutating func startJobControl(on host: Int, _ process: DaemonProcess, _ record: Record) {
         let files = hosts[host].jobRuntime.files
         let time = localTime(on: host)
-        let control = JobControl(holdLimit: jobSetup.holdLimit, block: files.block)
+        var control = JobControl(holdLimit: jobSetup.holdLimit, block: files.block)
+        control.readiness.outages.finished = files.finishedPrograms
         process.job = JobHost(control, timerRuns: files.timerRuns)
         process.job.moveAfter = jobSetup.moveAfter
         process.job.control.configure(
@@ -87,6 +88,7 @@ extension World {
         let effects = process.inspect { process.job.step($0, surroundings, at: time) }
         let files = hosts[host].jobRuntime.files
         files.timerRuns = process.job.timerRuns
+        files.finishedPrograms = process.job.control.readiness.outages.finished
         files.holderCount = process.job.control.holderCount
         return effects
     }
