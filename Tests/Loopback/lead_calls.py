@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What is special about `lead` in Python: signals, cancellation, forks and the workers' lock.
+"""What is special about `lead` in Python: signals, cancellation and forks.
 
 Tests/Interop/Clients tests the contract that all languages share.
 """
@@ -7,12 +7,10 @@ Tests/Interop/Clients tests the contract that all languages share.
 import asyncio
 import contextlib
 import errno
-import fcntl
 import logging
-import multiprocessing
 import os
+import pathlib
 import queue
-import shutil
 import signal
 import subprocess
 import sys
@@ -23,14 +21,14 @@ from unittest import mock
 
 import electd.aio
 import pytest
-from electd._lock import WorkerLock
 
 from harness import pages
-from harness.hosts import LONG_LEASE, Cluster, free_ports
+from harness.clients.client_rows import released_module
+from harness.hosts import LONG_LEASE, Cluster, Host, free_ports
 from harness.paths import PROGRAMS, ROOT
 from harness.waiting import PATIENCE, eventually
 
-forks = multiprocessing.get_context("fork")
+SIBLING_WAITS = "another caller already has its program name"
 
 
 @pytest.fixture
@@ -56,7 +54,7 @@ def is_held():
 
 @pytest.mark.case
 def returns_the_result_of_the_work(host, caplog):
-    """and says why it gives way, but leaves neither a hold nor a signal handler behind"""
+    """and warns of the early return, but leaves neither a hold nor a signal handler behind"""
     before = signal.signal(signal.SIGTERM, signal.SIG_DFL)
     try:
         assert electd.lead(lambda epoch, stop: epoch, program="app") == host.page().epoch
@@ -139,12 +137,11 @@ def work(epoch, stop):
 
 
 @pytest.mark.case
-def a_child_keeps_nothing(host):
-    """after its parent is killed, a child has neither the hold, the readiness nor the lock"""
-    with working(FORKING_WORK) as program, contextlib.closing(WorkerLock(host.socket, "app")) as lock:
-        assert is_held() and not lock.try_acquire()
+def a_child_keeps_nothing():
+    """after its parent is killed, a child has neither the hold nor the readiness"""
+    with working(FORKING_WORK) as program:
+        assert is_held()
         program.kill()
-        eventually("the lock", lock.try_acquire)
         eventually("the end of the hold", lambda: not is_held())
         eventually("the end of the readiness", lambda: "Program=app" in str(electd.status()))
 
@@ -175,9 +172,8 @@ def a_new_child_can_be_terminated():
 
 
 @pytest.mark.case
-def a_sibling_gives_way_after_a_failure(caplog):
+def a_sibling_gives_way_after_a_failure(host):
     """it takes the work only when other hosts have had their chance"""
-    caplog.set_level(logging.INFO)
     times = queue.Queue()
 
     def sibling(epoch, stop):
@@ -186,7 +182,7 @@ def a_sibling_gives_way_after_a_failure(caplog):
 
     def fail(epoch, stop):
         siblings.enter_context(electd.leading(sibling, program="app"))
-        eventually("the sibling waits", lambda: "other worker" in caplog.text)
+        eventually("the sibling waits", lambda: SIBLING_WAITS in host.journal)
         raise KeyError(time.monotonic())
 
     with contextlib.ExitStack() as siblings:
@@ -196,51 +192,21 @@ def a_sibling_gives_way_after_a_failure(caplog):
 
 
 @pytest.mark.case
-def a_planned_stop_waits_only_for_a_sibling(caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch) -> None:
-    """the host stays ready while the work passes to a waiting worker, but the last worker leaves at once"""
-    # The sibling has two polls to spare, which must outlast a stall of a busy machine.
-    monkeypatch.setattr("electd._supervisor._STANDBY_POLL", 1)
-    caplog.set_level(logging.INFO, "electd")
+def a_planned_stop_passes_the_work_to_a_sibling(host: Host) -> None:
+    """the host stays ready meanwhile"""
     starts: queue.Queue[int] = queue.Queue()
 
     def work(epoch: int, stop: threading.Event) -> None:
         starts.put(epoch)
         stop.wait()
 
-    pauses: list[float] = []
     with contextlib.ExitStack() as sibling:
         with electd.leading(work, program="app"):
             starts.get(timeout=PATIENCE)
             sibling.enter_context(electd.leading(work, program="app"))
-            eventually("the sibling waits", lambda: "other worker" in caplog.text)
+            eventually("the sibling waits", lambda: SIBLING_WAITS in host.journal)
         assert "unready_reasons" not in electd.status()
         starts.get(timeout=PATIENCE)
-        with mock.patch("electd._supervisor.time", wraps=time) as clock:
-            clock.sleep.side_effect = pauses.append
-            sibling.close()
-    assert not pauses
-
-
-RELOADER = """
-import electd, os, subprocess, sys, threading
-has_started = threading.Event()
-with electd.leading(lambda epoch, stop: has_started.set() or stop.wait(), program="app"):
-    if "child" in sys.argv:
-        sys.stdin.read()
-    else:
-        has_started.wait()
-        subprocess.run(["sh", "-c", '"$@"; exit', "sh", sys.executable, "-B", __file__, "child"])
-"""
-
-
-@pytest.mark.case
-def a_child_names_the_ancestor_that_has_the_lock(tmp_path):
-    """because a reloader would keep running the old code in silence"""
-    (tmp_path / "app.py").write_text(RELOADER)
-    log = tmp_path / "log"
-    command = [sys.executable, "-B", tmp_path / "app.py"]
-    with log.open("w") as output, subprocess.Popen(command, stdin=subprocess.PIPE, stderr=output) as parent:
-        eventually("the message", lambda: f"process {parent.pid}, an ancestor" in log.read_text())
 
 
 UNGUARDED_POOL = """
@@ -255,7 +221,7 @@ electd.lead(work, program="app")
 @pytest.mark.case
 @pytest.mark.parametrize("method", ["forkserver", "spawn"])
 def a_pool_without_a_guard_is_an_error(tmp_path, method):
-    """the copy of the script must neither wait for the lock, nor make the host ready later"""
+    """the copy of the script must neither wait for the original, nor make the host ready later"""
     (tmp_path / "app.py").write_text(UNGUARDED_POOL)
     command = [sys.executable, "-B", tmp_path / "app.py", method]
     # The fork server has a socket in this directory, whose path must be short.
@@ -270,7 +236,8 @@ def a_pool_without_a_guard_is_an_error(tmp_path, method):
 @pytest.mark.case
 def the_background_form_does_not_blame_the_work(monkeypatch, caplog):
     """if it cannot even start it"""
-    monkeypatch.setenv("TMPDIR", "/nonexistent")
+    denied = electd.Unreachable("Unreachable", "permission denied", {"errno": errno.EACCES})
+    monkeypatch.setattr("electd._calls.Call", mock.Mock(side_effect=denied))
     with electd.leading(lambda epoch, stop: stop.wait(), program="app"):
         eventually("the message", lambda: "cannot start the work" in caplog.text)
     assert "has failed" not in caplog.text
@@ -287,7 +254,7 @@ def the_background_form_needs_no_reference():
 def the_background_form_tries_again(caplog):
     """each failure is logged, and the back-off grows"""
     with electd.leading(lambda epoch, stop: 1 / 0, program="app"):
-        eventually("the second failure", lambda: "for 4 s" in caplog.text)
+        eventually("the second failure", lambda: "in 4 s" in caplog.text)
     first, second = (record for record in caplog.records if record.exc_info)
     assert first.exc_info[0] is ZeroDivisionError
     assert second.created - first.created >= 2
@@ -383,98 +350,47 @@ def a_socket_without_its_page_starts_no_work(host, caplog):
         assert not is_held()
 
 
-def take_turns(witness):
-    for turn in range(50):
-        lock = WorkerLock("socket", "app")
-        while not lock.try_acquire():
-            time.sleep(0.0005)
-        witness.mkdir()  # fails if another process has the lock too
-        time.sleep(0.0005)
-        witness.rmdir()
-        lock.release(has_failed=turn % 5 == 0)
+@pytest.mark.case
+def two_callers_need_not_share_a_directory(monkeypatch: pytest.MonkeyPatch, host: Host, tmp_path: pathlib.Path) -> None:
+    """as in two containers, or in a service without a writable /tmp; electd lets only one of them work"""
+    starts: queue.Queue[int] = queue.Queue()
+    with working() as program:
+        monkeypatch.setenv("TMPDIR", str(tmp_path / "nonexistent"))
+        with electd.leading(lambda epoch, stop: starts.put(epoch) or stop.wait(), program="app"):
+            eventually("the sibling waits", lambda: SIBLING_WAITS in host.journal)
+            assert starts.empty()
+            program.kill()
+            starts.get(timeout=PATIENCE)
 
 
 @pytest.mark.case
-def one_worker_has_the_lock(tmp_path):
-    """also while workers create and remove its directory at the same time"""
-    with forks.Pool(4) as pool:
-        pool.map_async(take_turns, [tmp_path / "witness"] * 4).get(PATIENCE)
-    assert not list(tmp_path.iterdir())
+def an_old_and_a_new_worker_take_turns(caplog: pytest.LogCaptureFixture, tmp_path: pathlib.Path) -> None:
+    """COMPAT(0.10.0): they meet when the module is upgraded under a server that respawns its workers"""
+    caplog.set_level(logging.INFO)
+    old = f"import sys; sys.path.insert(0, {str(released_module('abe4c893', tmp_path / 'old'))!r})\n"
+    command = [sys.executable, "-Buc", f"{old}{WORK}electd.lead(work, program='app')"]
+    pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
+    starts: queue.Queue[int] = queue.Queue()
+    with contextlib.ExitStack() as cleanup:
 
+        def old_worker() -> subprocess.Popen:
+            worker = cleanup.enter_context(subprocess.Popen(command, text=True, **pipes))
+            cleanup.callback(worker.kill)
+            return worker
 
-@pytest.mark.case
-def the_lock_outlasts_a_cleaner(host, tmp_path):
-    """its owner replaces the directory, or stops the work if a new worker was faster"""
-    with working() as program, contextlib.closing(WorkerLock(host.socket, "app")) as newcomer:
-        shutil.rmtree(*tmp_path.iterdir())
-        eventually("a new lock", lambda: list(tmp_path.glob("*/in-use")))
-        assert not newcomer.try_acquire()
-        newcomer.close()
-
-        program.send_signal(signal.SIGSTOP)
-        os.waitpid(program.pid, os.WUNTRACED)
-        shutil.rmtree(*tmp_path.iterdir())
-        assert newcomer.try_acquire()
-        program.send_signal(signal.SIGCONT)
-        assert program.stdout.readline() == "stopping\n"
-        print(file=program.stdin, flush=True)
-        assert program.stdout.readline() == "stopped\n"
-        assert "other worker" in program.stderr.readline()
-        newcomer.release(has_failed=False)
-        assert program.stdout.readline() == "started\n"
-
-
-@pytest.mark.case
-def other_users_cannot_take_the_lock(tmp_path):
-    """it is private, and a directory with its name counts for nothing if another user can lock it"""
-    with contextlib.closing(WorkerLock("socket", "app")) as lock:
-        assert lock.try_acquire()
-    [directory] = tmp_path.iterdir()
-    assert directory.stat().st_mode & 0o777 == 0o700
-    with contextlib.closing(WorkerLock("socket", "app")) as lock, contextlib.ExitStack() as cleanup:
-        descriptor = os.open(directory, os.O_RDONLY)
-        cleanup.callback(os.close, descriptor)
-        fcntl.flock(descriptor, fcntl.LOCK_EX)
-        if os.geteuid() == 0:
-            os.chown(directory, 65534, 65534)
-        else:
-            directory.chmod(0o755)
-        assert lock.try_acquire()
-
-
-@pytest.mark.case
-def a_lock_that_cannot_be_private_is_an_error(monkeypatch, tmp_path):
-    """as in a shared folder that gives all files the same owner"""
-    user = os.geteuid()
-    with monkeypatch.context() as patch, pytest.raises(PermissionError, match="TMPDIR"):
-        patch.setattr("os.geteuid", lambda: user + 1)
-        WorkerLock("socket", "app").try_acquire()
-    assert not list(tmp_path.iterdir())
-
-
-@pytest.mark.case
-@pytest.mark.parametrize("number", [errno.ENOSPC, errno.EROFS])
-def the_lock_never_moves_to_another_directory(monkeypatch, tmp_path, number):
-    """if nothing can be created in its directory, a worker still waits for the owner, and fails if there is none"""
-
-    def refusing(function):
-        def call(path, *arguments, **options):
-            if os.path.dirname(path) == str(tmp_path) and not os.path.exists(path):
-                raise OSError(number, os.strerror(number))
-            return function(path, *arguments, **options)
-
-        return call
-
-    monkeypatch.setattr("tempfile.tempdir", None)
-    with contextlib.closing(WorkerLock("socket", "app")) as owner:
-        assert owner.try_acquire()
-        monkeypatch.setattr("os.open", refusing(os.open))
-        monkeypatch.setattr("os.mkdir", refusing(os.mkdir))
-        monkeypatch.setattr("tempfile.tempdir", None)  # as in a new process
-        with contextlib.closing(WorkerLock("socket", "app")) as newcomer:
-            assert not newcomer.try_acquire()
-    with pytest.raises(OSError, match=f"{os.strerror(number)}; set TMPDIR"):
-        electd.lead(lambda epoch, stop: None, program="app")
+        first = old_worker()
+        assert first.stdout.readline() == "started\n"
+        with electd.leading(lambda epoch, stop: starts.put(epoch) or stop.wait(), program="app"):
+            eventually("the new worker waits", lambda: "an older worker" in caplog.text)
+            first.terminate()
+            assert first.stdout.readline() == "stopping\n"
+            time.sleep(0.5)  # the new worker would start now
+            assert starts.empty()
+            first.communicate("\n")
+            starts.get(timeout=PATIENCE)
+            second = old_worker()
+            assert "waiting for the other worker" in second.stderr.readline()
+        assert second.stdout.readline() == "started\n"
 
 
 @pytest.mark.case

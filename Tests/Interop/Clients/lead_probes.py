@@ -122,7 +122,7 @@ def only_an_ending_lease_ends_the_process(host, commands):
         eventually("the end of the lease before the restart", lambda: electd.now() > end)
         probes.finish()
         probes.wait_for("working", 2)
-        assert probes.counts("add Program=app") == {1}
+        assert probes.counts("Program=") == {0}
 
         host.kill()
         probes.wait_for("stopping", 2)
@@ -222,11 +222,7 @@ def a_callback_replaces_the_exit(host, commands):
 @pytest.mark.case
 def a_forbidden_socket_is_an_error(host, commands):
     """`lead` fails at once if it may not open the socket, and the group is blamed only if it is the cause"""
-    # Python needs a directory for its lock.
-    temporary = host.directory / "tmp"
-    temporary.mkdir()
-    temporary.chmod(0o1777)
-    stranger = [*outside_the_group(), "env", f"TMPDIR={temporary}"]
+    stranger = outside_the_group()
     host.start()
     electd.wait_leader(timeout=PATIENCE)
     group = grp.getgrgid(1)
