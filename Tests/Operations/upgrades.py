@@ -255,6 +255,10 @@ def an_upgrade_of_electd_interrupts_no_work(site, tmp_path):
         script = f"echo start >>/root/{unit}; exec sleep infinity"
         shell(leader, f"systemd-run --unit {unit} electctl {command} -- sh -c '{script}'")
         site.wait(f"the {unit} begins", leader.file(f"/root/{unit}").exists)
+    # Otherwise `ok-to-stop` on the leader would say that no standby has the worker.
+    for machine in site.machines:
+        if machine is not leader:
+            shell(machine, "systemd-run --unit worker electctl run --forever -- sleep infinity")
     units = [*work, f"electd-address@{VIRTUAL_IP}-24", "nginx", "app-follows", "app-waits"]
     before = {unit: leader.show(unit, "InvocationID", "ActiveState") for unit in units}
     for machine in standby_first(site):

@@ -211,7 +211,6 @@ def redis_with_promotion():
     "electd-recipes.7",
     "# /usr/local/lib/worker.sh",
     "# /etc/systemd/system/worker.service",
-    "# /etc/electd/electd.conf.d/worker.conf",
     "systemctl enable --now worker",
 )
 def worker_with_a_fence():

@@ -62,15 +62,13 @@ def services_have_the_documented_users():
 
 
 @pytest.mark.case
-@pytest.mark.example("electctl.1", "[Ready]")
 def application_follows_the_readme():
-    """README's group opens the socket, and [Ready] moves a program that dies"""
+    """README's group opens the socket, and a program that dies moves"""
     machines = readme_hosts()
     follow_readme()
     db1 = machines[0]
     group = re.search(r"`(SupplementaryGroups=.*?)`", (ROOT / "README.md").read_text())[1]
     unit = f"[Service]\n{group}\nUser=nobody\nExecStart=electctl run --forever -- sleep 1d\n"
-    ready = pages.example("electctl.1", "[Ready]")
 
     def working():
         return [machine for machine in machines if machine.run("pgrep", "-fx", "sleep 1d").returncode == 0]
@@ -79,12 +77,8 @@ def application_follows_the_readme():
         machine.write("/etc/systemd/system/readme-app.service", unit)
         machine.run("systemctl", "start", "readme-app", check=True)
     eventually("the program works on the leader", lambda: working() == [db1])
-    for machine in machines:
-        machine.run("tee", "-a", "/etc/electd/electd.conf", given=ready, check=True)
-        machine.run("systemctl", "reload", "electd", check=True)
-    first = eventually("the program works", working)[0]
-    first.run("systemctl", "kill", "--signal=KILL", "readme-app")
-    eventually("the program has moved", lambda: working() in ([other] for other in fleet.others(first)))
+    db1.run("systemctl", "kill", "--signal=KILL", "readme-app")
+    eventually("the program has moved", lambda: working() in ([other] for other in fleet.others(db1)))
 
 
 @pytest.mark.case
