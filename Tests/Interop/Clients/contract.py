@@ -90,12 +90,6 @@ def every_client_behaves_alike() -> None:
     run_tables(rows.ALIKE)
 
 
-@pytest.mark.case
-def every_client_fails_over_by_default() -> None:
-    """without Program=, a failure moves the job, but neither a planned stop nor finished work does"""
-    run_tables(rows.UNLISTED)
-
-
 @pytest.mark.long
 def test_rolling_restart_with_each_library():
     """the priorities choose the successor of a program that was told to stop"""

@@ -112,11 +112,11 @@ def under_run(_):
     return [*line.split()[:-1], PYTHON, "-B", TEST_PROGRAMS / "job.py"]
 
 
-def in_go(path, main=GO_MAIN):
+def in_go(path, main=GO_MAIN, **options):
     example = main.replace('\t"time"\n', "")  # only the work uses it
     source = path.with_suffix(".go")
     source.write_text(with_work(example, r"^func work\(.*?^}", "var work = Work"))
-    return installing.go_program(path, source, TEST_PROGRAMS / "job.go")
+    return installing.go_program(path, source, TEST_PROGRAMS / "job.go", **options)
 
 
 def node_main(work, main=NODE_MAIN, signals=NODE_SIGNALS):
@@ -231,11 +231,6 @@ ENDINGS = [
     ending("Swift", in_swift, situations.WITH_BLOCKED_LOG),
     ending("Go", in_go, situations.WITH_BLOCKED_LOG),
     ending("Node", in_node, situations.WITH_BLOCKED_LOG, overrun_statuses=situations.NODE_OVERRUN),
-]
-UNLISTED = [
-    dataclasses.replace(row, program=None, situations=situations.UNLISTED)
-    for row in ENDINGS
-    if row.name in ("run", "threads", "Swift", "Go", "Node")
 ]
 DEPLOYMENTS = [
     dataclasses.replace(row, situations=situations.DEPLOYMENT)

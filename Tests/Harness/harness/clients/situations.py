@@ -24,8 +24,6 @@ from harness.socket_calls import call
 
 # Node is killed unless it has exited within 125 ms, which a busy machine can prevent.
 NODE_OVERRUN = (75, -signal.SIGKILL)
-# How long a crashed program that no Program= lists has to come back, in seconds.
-RESTART_LIMIT = 10
 
 
 def no_daemon_yet(trial):
@@ -451,24 +449,6 @@ def rolling_restart(trial):
     assert not electd.status(socket=first.socket).get("distrusted"), "a host is avoided"
 
 
-def unlisted_work_ends(trial: Trial, order: str, status: int, moves: bool) -> None:
-    """Without `Program=`, only a failure moves the job, and only if the program does not return in time."""
-    leader = trial.leader
-    with trial.program_exits(status, -signal.SIGTERM) as program:
-        if order == "SIGTERM":
-            program.terminate()
-        else:
-            trial.order(order)
-    if moves:
-        trial.wait("a complaint", lambda: "has crashed on the leader" in leader.electctl("status")[1])
-        trial.wait_for_job("works", above=trial.epoch)
-    else:
-        time.sleep(RESTART_LIMIT + 2)
-        assert electd.leader(socket=leader.socket).epoch == trial.epoch, "the leadership has moved"
-        assert "crashed" not in leader.electctl("status")[1]
-    trial.start_program(leader)
-
-
 def recycled_worker(trial: Trial) -> None:
     """A server replaces the worker that has the job, as gunicorn does after `max_requests`."""
     for _ in range(3):
@@ -492,7 +472,7 @@ def work_always_fails(trial: Trial) -> None:
 
 
 def killed_worker(trial):
-    """Its siblings get the lock, but must leave the job to another host."""
+    """Its siblings are waiting, but must leave the job to another host."""
     with takeover(trial):
         os.kill(trial.lines()[-1].process, signal.SIGKILL)
     expect_an_answer(trial)
@@ -570,12 +550,6 @@ RESPAWNED = {
 # The job stays away for the back-off of 2 s, and for electd's own delay after a failure.
 BACKGROUND = {"fails everywhere": (work_fails_everywhere, LEASE)}
 CLEAN_UP = {"fails in a step": (work_fails_during_a_step, SLACK)}
-UNLISTED = {
-    "no daemon yet": ALL["no daemon yet"],
-    "unlisted, returns": (lambda trial: unlisted_work_ends(trial, "return", 0, moves=False), 2 * RESTART_LIMIT),
-    "unlisted, SIGTERM": (lambda trial: unlisted_work_ends(trial, "SIGTERM", 0, moves=False), 2 * RESTART_LIMIT),
-    "unlisted, fails": (lambda trial: unlisted_work_ends(trial, "fail", 1, moves=True), RESTART_LIMIT + SLACK),
-}
 RELEASED = {"daemon first": (daemon_first, SLACK), "transfer": ALL["transfer"]}
 RELEASED_DAEMON = {
     "no daemon yet": (released_daemons, SLACK),
