@@ -8,7 +8,6 @@ import time
 
 import pytest
 
-from harness.pages import example
 from harness.systemd import ticks
 from harness.systemd.addresses import there_alone
 from harness.systemd.fleet import everywhere, fleet, page, status
@@ -20,8 +19,6 @@ from harness.systemd.units import (
     UNITS,
     cut_off,
     doctor_says,
-    edit,
-    findings,
     installed,
     prints,
     transferred,
@@ -223,36 +220,6 @@ def special_instance_is_free():
         prints(leader, "systemctl show -P DropInPaths task@0", "zz-electd.conf")
         transferred(leader)
         everywhere("systemctl restart task@local; systemctl is-active task@local")
-
-
-@pytest.mark.case
-def data_on_a_mount():
-    """a service waits for a slow or absent disk, but not a disabled one; the doctor names a oneshot that does not"""
-    files = {
-        "/etc/fstab": "disk /srv/data slow noauto 0 0\n",
-        "electd-leader.target.d/data.conf": example("electd-switch.8", "# systemctl edit electd-leader"),
-        "db.service": ticks.unit("db", WANTED, service="ExecStartPre=touch /srv/data/written\n"),
-        "load.service": f"{ONESHOT}ExecStart=ls /srv\n{INSTALL}",
-    }
-    for machine in fleet.machines:
-        machine.write("/etc/systemd/system/old.mount", f"[Mount]\nWhat=/gone\nWhere=/old\nType=ext4\n{INSTALL}")
-        helper = '#!/bin/sh\nsleep 1; [ ! -e /run/absent ] && exec mount -t tmpfs tmpfs "$2"\n'
-        machine.write("/usr/sbin/mount.slow", helper, mode=0o755)
-    everywhere("mkdir /srv/data")
-    with installed(files) as leader:
-        wait_until_ticking(leader, "db")
-        assert "unit-mount-order: load.service can" in findings(leader), findings(leader)
-        fleet.others(leader)[0].run("touch", "/run/absent", check=True)
-        heir = transferred(leader)
-        prints(heir, "journalctl -u db", "Dependency failed")
-        heir.run("rm", "/run/absent", check=True)
-        wait_until_ticking(heir, "db")
-        below = [machine.name for machine in fleet.machines if (machine.root / "srv/data/written").exists()]
-        assert not below, f"the service has written below the mount point on {below}"
-        # The doctor examines a disabled mount too.
-        leader.file("/etc/systemd/system/old.mount").unlink()
-        edit(leader, "load.service", "[Unit]\nRequiresMountsFor=/srv/data\n")
-        eventually("the finding is gone", lambda: "unit-mount-order" not in findings(leader), within=15)
 
 
 @pytest.mark.case

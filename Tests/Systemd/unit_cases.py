@@ -142,8 +142,12 @@ def mount_and_socket():
 def gate_in_etc():
     """a member that only systemd knows gets a gate in /etc, which goes when the unit leaves the target"""
     gate = f"{UNITS}/srv-data.mount.d/zz-electd.conf"
+    generator = "/etc/systemd/system-generators/disk"
+    attach = 'mkdir -p "$1/electd-leader.target.wants"; ln -s ../srv-data.mount "$1/electd-leader.target.wants/"'
+    for machine in fleet.machines:
+        machine.write(generator, f"#!/bin/sh\n{attach}\n", mode=0o755)
     files = {
-        "/etc/fstab": "tmpfs /srv/data tmpfs x-systemd.wanted-by=electd-leader.target 0 0\n",
+        "/etc/fstab": "tmpfs /srv/data tmpfs noauto 0 0\n",
         "other.service": ticks.unit("other", WANTED),
     }
     with installed(files) as leader:
@@ -153,8 +157,9 @@ def gate_in_etc():
         follower.run("systemctl", "start", "srv-data.mount", check=True)
         assert follower.show("srv-data.mount", "ConditionResult") == {"ConditionResult": "no"}, "it was mounted"
         runs_on(leader, "srv-data.mount")
+        doctor_says(leader, "unit-mount-order: job.service, other.service can start without srv-data.mount")
         runs_on(transferred(leader), "srv-data.mount")
-    everywhere("systemctl stop srv-data.mount; : >/etc/fstab; systemctl daemon-reload")
+    everywhere(f"systemctl stop srv-data.mount; rm {generator}; systemctl daemon-reload")
     eventually("the gate is gone", lambda: not (follower.root / gate[1:]).exists(), within=15)
 
 

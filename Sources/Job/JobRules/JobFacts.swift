@@ -136,12 +136,13 @@ extension JobState {
         let failure = report.firstFailure
         let series = report.failureSeries
         let stopped = report.stoppedUnit
-        let starting = report.first(.starting)
+        // The services wait for the mounts, so a mount that is starting is the cause of the delay.
+        let starting = report.all(.starting).first(where: \.unit.isMount) ?? report.first(.starting)
         let isLate = series.map { now - $0.since >= JobTimeout.firstStart } ?? false
 
         // Failures come first, because they can move the job, and the operator needs to see why.
         if let failure, !failure.isNotStarted || (isLate && starting == nil && stopped == nil) {
-            let cause = JobReason.Cause.other(failure.statement.failureText)
+            let cause = JobReason.Cause.other(failure.failureText)
             self.init(.failed, unit: failure.unit.text, cause: cause, movesAt: series?.movesAt)
         } else if let blocked = report.unitBlockedByOtherCluster {
             self.init(.failed, unit: blocked.text)
@@ -176,11 +177,13 @@ extension JobState {
     }
 }
 
-extension UnitReport.Statement {
+extension UnitReport.Line {
     /// systemd's words for a failure, without the states that add nothing to "failed".
     fileprivate var failureText: String {
         let words: [String] =
-            switch self {
+            switch statement {
+            case .failed(_, LoadState.notFound.description) where unit.isMount:
+                [LoadState.notFound.description, unit.missingMountHint]
             case .failed(let state, let reason): [state] + reason.words
             case .notStarted(let state): ["\(state)", "not-started"]
             default: []

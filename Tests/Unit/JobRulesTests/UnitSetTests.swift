@@ -57,7 +57,7 @@ struct UnitSetTests {
         #expect(UnitSet(facts, of: web).conflicts.map(\.unit) == ["a.service"])
     }
 
-    @Test("a service must require a mount and follow it, or precede it, perhaps through another")
+    @Test("a service must follow a mount and require or assert it, unless it provides a disk")
     func mountOrder() {
         let mount: [UnitName] = ["a.mount"]
         var facts: [UnitName: UnitFacts] = [
@@ -70,9 +70,16 @@ struct UnitSetTests {
             "only-after.service": UnitFacts(after: mount),
             "only-requires.service": UnitFacts(requires: mount),
         ]
+        facts["asserts.service"] = UnitFacts(after: mount)
+        facts["asserts.service"]?.assertedMounts = mount
+        facts["b.mount"] = UnitFacts(after: ["other-disk.service"])
+        facts["other-disk.service"] = UnitFacts()
         facts[target] = UnitFacts(needs: facts.keys.sorted())
+        facts["disabled.mount"] = UnitFacts(dependsOn: [target])
         #expect(
-            UnitReport(UnitSet(facts).setupFindings()).all(.unordered)
+            UnitReport(UnitSet(facts).setupFindings()).all(.unordered).filter {
+                $0.unit != "b.mount"
+            }
                 == [.init(.unordered, "a.mount", "only-after.service only-requires.service")]
         )
     }

@@ -8,6 +8,8 @@
 //      a clean exit that no Restart= covers   an administrator                 no
 //      unseen, and perhaps by a stop          an administrator                 no
 //      it stopped with a dependency           electd-switch, after that unit   if that unit has failed
+//      it lacks a mount that it asserts       electd-switch, after that unit   if that unit has failed
+//      its automount is idle                  the next access                  no
 //      its condition has skipped it           electd-switch, if it counts      if the job has no other service
 //      a socket has got a new address         electd-switch, once it is idle   no
 //      in any other way                       its Restart=, or electd-switch   yes
@@ -55,6 +57,9 @@ extension Observation {
         if let stopped = required.first(where: { mustStayDown($0, side) }) {
             return .awaits(dependency: stopped)
         }
+        if reason == .failed, let mount = lackingMount(of: unit, side) {
+            return .awaits(dependency: mount)
+        }
         return reason == .skipped && side == .leader && isJobMissing(without: unit)
             ? .failed : reason
     }
@@ -73,8 +78,7 @@ extension Observation {
         switch downReason {
         case .notStarted: return .zero
         case .stopped, .unobserved, .skipped: return nil
-        case .awaits(let other):
-            return self[other].active == .active && self[other].queuedJob == nil ? .zero : nil
+        case .awaits(let other): return isAvailable(other) ? .zero : nil
         case .noProcess, .interrupted: return delay
         case .notListening:
             // systemd would stop the socket, and then refuse to start it while its service is active.
@@ -90,6 +94,29 @@ extension Observation {
             // the exit as a success, as it does after SIGTERM.
             return facts.restart == nil || state.result == .success ? delay : nil
         }
+    }
+
+    /// Whether systemd has unmounted this file system, or is doing so, but mounts it again at the
+    /// next access.
+    func isIdleAutomount(_ unit: UnitName) -> Bool {
+        let state: UnitState = self[unit]
+        let isUnmounted: Bool =
+            state.active == .inactive && state.queuedJob == nil && !state.stops.lostDependency
+        return unit.isMount && self[unit.automount].active == .active
+            && (isUnmounted || state.queuedJob == .stop)
+    }
+
+    /// The mount of the job whose absence has made systemd refuse the unit's last start.
+    private func lackingMount(of unit: UnitName, _ side: Side) -> UnitName? {
+        guard self[unit].refusal == .assertion else { return nil }
+        return set[unit].assertedMounts.filter(set[side].expected.contains).first { mount in
+            !isAvailable(mount) || self[unit].startAttemptedAt < self[mount].startAttemptedAt
+        }
+    }
+
+    /// Whether a unit that waits for this dependency can start.
+    private func isAvailable(_ unit: UnitName) -> Bool {
+        self[unit].queuedJob == nil && (self[unit].active == .active || isIdleAutomount(unit))
     }
 
     func isStoppedOnPurpose(_ unit: UnitName, _ side: Side) -> Bool {
@@ -113,7 +140,7 @@ extension Observation {
     private func recordedReason(of unit: UnitName, _ side: Side) -> DownReason? {
         let state = self[unit]
         guard let gate = files.gates[side], state.queuedJob == nil,
-            set[side].observed.contains(unit)
+            set[side].observed.contains(unit), !isIdleAutomount(unit)
         else { return nil }
         let note = note(on: unit, side, gate)
         if let open = note.listeners?.addresses, open.isEmpty || open != state.listenAddresses {
@@ -134,7 +161,8 @@ extension Observation {
     /// Whether no other leader unit can do the job's work when a condition has skipped this one.
     /// The skip is then treated as a failure. Another service counts as able to work even while it
     /// is down, because its failure is handled separately. A socket or path that triggers the
-    /// skipped unit does not count, and a finished task cannot stand in for a skipped daemon.
+    /// skipped unit does not count, nor does a service that needs the skipped mount, and a finished
+    /// task cannot stand in for a skipped daemon.
     private func isJobMissing(without skipped: UnitName) -> Bool {
         guard !isStoppedOnPurpose(set.leader.target, .leader) else { return false }
         return !set.leader.expected.contains { unit in
@@ -142,6 +170,7 @@ extension Observation {
             guard facts.load == .loaded, self[unit].refusal != .condition else { return false }
             if facts.isTask, self[unit].hasEnded, !set[skipped].isTask { return false }
             if unit.isSocketOrPath, set[skipped].triggeredBy.contains(unit) { return false }
+            if facts.assertedMounts.contains(skipped) { return false }
             return set.role(of: unit).doesWork
         }
     }

@@ -215,7 +215,7 @@ extension Observation {
         guard state.refusal == nil, !hasCausedOwnStop(unit, side) else { return nil }
         let chain = search(from: [unit]) { set[$0].dependsOn }.units
         // First look for a dependency that went down without a stop job, for example in a crash.
-        // Only `BindsTo=` propagates that.
+        // Only `BindsTo=` and `StopPropagatedFrom=` propagate that.
         let ended = ([unit] + chain).flatMap { set[$0].boundTo }.first { name in
             let other = self[name]
             if hasCausedOwnStop(name, side) { return true }

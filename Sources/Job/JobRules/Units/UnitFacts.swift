@@ -34,7 +34,7 @@ package struct UnitFacts: Equatable {
     package var neededBy: [UnitName] = []
     /// `Requires=`, `Requisite=` and `BindsTo=`.
     package var requires: [UnitName] = []
-    /// `BindsTo=`
+    /// `BindsTo=` and `StopPropagatedFrom=`, which also pass on an end that no stop job has caused.
     package var boundTo: [UnitName] = []
     /// `PartOf=`
     package var partOf: [UnitName] = []
@@ -45,6 +45,8 @@ package struct UnitFacts: Equatable {
     package var dropIns: [String] = []
     /// The paths of `ConditionPathExists=`.
     package var conditions: [String] = []
+    /// The mount units for the paths of `AssertPathIsMountPoint=`.
+    package var assertedMounts: [UnitName] = []
     /// False for a transient unit, and for a file system that was mounted by hand.
     package var hasFile = true
     package var isOneshot = false

@@ -32,7 +32,8 @@ extension UnitSet {
             }
             for unit in group.units where self[unit].hasFile {
                 let facts = self[unit]
-                if unit.isMount, case let early = services(of: group, without: unit), !early.isEmpty
+                if unit.isMount, group.expected.contains(unit),
+                    case let early = services(of: group, without: unit), !early.isEmpty
                 {
                     lines.append(.init(.unordered, unit, early.joined(separator: " ")))
                 }
@@ -137,12 +138,17 @@ extension UnitSet {
         return lines
     }
 
-    /// The services that can start before the mount, or after it has failed. The generator orders
-    /// most services after it, but leaves out oneshots, and misses a mount that only systemd knows.
+    /// The services that can start before the mount, or after it has failed, although they provide no
+    /// disk. The generator prevents that, unless only systemd knows the service or the mount.
     private func services(of group: Group, without mount: UnitName) -> [UnitName] {
-        let earlier = search(from: [mount]) { self[$0].after }.units
-        let dependent = search(from: [mount]) { unit in
-            group.units.filter { self[$0].after.contains(unit) && self[$0].requires.contains(unit) }
+        let earlier = search(from: group.expected.filter(\.isMount).sorted()) { self[$0].after }
+            .units
+        let dependent = search(from: [mount]) { needed in
+            group.units.filter { unit in
+                let facts: UnitFacts = self[unit]
+                return facts.after.contains(needed)
+                    && (facts.requires + facts.assertedMounts).contains(needed)
+            }
         }
         return group.units.filter { unit in
             role(of: unit) == .service && self[unit].hasFile && !earlier.contains(unit)

@@ -27,6 +27,10 @@ extension UnitFacts {
     init(of unit: UnitName, _ values: [String: BusValue]) {
         func value(_ name: String) -> BusValue { values[name] ?? .list([]) }
         func names(_ properties: [String]) -> [UnitName] { properties.flatMap { value($0).units } }
+        func paths(_ test: String, in list: String) -> [String] {
+            value(list).list.filter { $0[0].text == test && $0[1].number + $0[2].number == 0 }
+                .map { $0[3].text }
+        }
         func commands(_ name: String) -> [[String]] { value(name).list.map { $0[1].texts } }
 
         self.init()
@@ -42,16 +46,15 @@ extension UnitFacts {
         needs = names(Self.starts)
         neededBy = names(Self.startedBy)
         requires = names(["Requires", "Requisite", "BindsTo"])
-        boundTo = value("BindsTo").units
+        boundTo = names(["BindsTo", "StopPropagatedFrom"])
         partOf = value("PartOf").units
         triggeredBy = value("TriggeredBy").units
         before = value("Before").units
         after = value("After").units
         dropIns = value("DropInPaths").texts.map(\.fileName)
-        conditions = value("Conditions").list
-            .filter { $0[0].text == "ConditionPathExists" && $0[1].number + $0[2].number == 0 }
-            .map { $0[3].text }
-        isRefused = value("Asserts").list.contains { $0[3].text == DropIn.refusalPath }
+        conditions = paths("ConditionPathExists", in: "Conditions")
+        assertedMounts = paths("AssertPathIsMountPoint", in: "Asserts").map(UnitName.init(mountAt:))
+        isRefused = paths("AssertPathExists", in: "Asserts").contains(DropIn.refusalPath)
         hasFile =
             load == .loaded && value("FragmentPath").text != "" && value("Transient").number == 0
         isOneshot = value("Type").text == "oneshot"

@@ -14,6 +14,11 @@ struct UnitFiles {
         "/lib/systemd/system",
     ]
     private static let quadletDirectories = ["/run", "/etc", "/usr/share"]
+    /// systemd's own units that stand for a block device, or prepare one.
+    private static let diskTemplates: Set<String> = [
+        "blockdev", "systemd-cryptsetup", "systemd-integritysetup", "systemd-veritysetup",
+        "systemd-fsck",
+    ]
     private static let kinds: [UnitName.Kind?] = [
         .service, .socket, .target, .timer, .path, .mount, .automount, .swap,
     ]
@@ -26,6 +31,8 @@ struct UnitFiles {
     private var escapingQuadlets: Set<UnitName> = []
     /// The services that systemd makes from SysV scripts.
     private(set) var scripts: Set<UnitName> = []
+    /// The mounts that their lines in fstab attach to each of electd's targets.
+    private(set) var attachedMounts: [UnitName: [UnitName]] = [:]
     /// All paths at which each file or directory name was found, in the order of precedence.
     private var paths: [String: [String]] = [:]
     private var aliases: [UnitName: UnitName] = [:]
@@ -76,7 +83,7 @@ struct UnitFiles {
                 Instance(target: $0) != nil
             }
         }
-        readMounts(contents(of: "\(root)/etc/fstab") ?? "")
+        for line in FstabLine.all(below: root) { read(line) }
         for (unit, read) in facts {
             for mount in read.dependsOn where mount.isMount {
                 facts[mount]?.dependents.append(unit)
@@ -114,6 +121,11 @@ struct UnitFiles {
         paths[unit.text] != nil || scripts.contains(unit) || quadlets.contains(unit)
     }
 
+    /// Whether an automount unit mounts this file system whenever it is used.
+    func hasAutomount(_ mount: UnitName) -> Bool {
+        facts[mount.automount]?.dependents.contains(mount) == true
+    }
+
     /// For each unit, the units that systemd starts directly before it.
     var predecessors: [UnitName: [UnitName]] {
         var earlier: [UnitName: [UnitName]] = facts.mapValues(\.after)
@@ -133,14 +145,14 @@ struct UnitFiles {
         return own?["Type"] == "oneshot" || (own?["ExecStart"] == nil && !isGenerated)
     }
 
-    /// Whether the unit is ordered directly before any mount or disk. Only systemd knows which mounts
-    /// then follow it, because it orders mounts by their paths and devices, and expands all specifiers.
+    /// Whether the unit sets up a disk, or is ordered directly before any mount or disk. Only systemd
+    /// knows which mounts then follow it, because it orders mounts by their paths and devices, and
+    /// expands all specifiers.
     func providesDisk(_ unit: UnitName) -> Bool {
         let later: [UnitName] =
             (texts[unit]?.names("Before") ?? []) + facts.filter { $1.after.contains(unit) }.keys
-        return later.contains {
-            $0.isMount || $0.kind == .device || $0.prefix == "systemd-cryptsetup"
-        }
+        return later.contains { [.mount, .automount, .device].contains($0.kind) }
+            || (later + [unit]).contains { Self.diskTemplates.contains($0.prefix) }
     }
 
     /// Whether the service is certain to start a container that would outlive a kill of the unit.
@@ -236,7 +248,9 @@ struct UnitFiles {
         }
         var facts = UnitFacts()
         facts.dependents = names(["PropagatesStopTo"])
-        if unit.kind == .automount { facts.dependents.append("\(unit.stem).mount") }
+        if unit.kind == .automount, isInstalled(unit) {
+            facts.dependents.append("\(unit.stem).mount")
+        }
         if unit.role == .trigger, !files(of: unit).isEmpty {
             let isNamed = text["Unit"] != nil || text["Service"] != nil
             let stem = text.isTrue("Accept") ? "\(unit.prefix)@" : unit.stem
@@ -286,28 +300,18 @@ struct UnitFiles {
         }
     }
 
-    /// Records what each mount requires or follows, and which mounts the boot requires; see systemd.mount(5).
-    private mutating func readMounts(_ fstab: String) {
-        let optional = ["noauto", "nofail", "x-systemd.wanted-by", "x-systemd.required-by"]
-        for line in fstab.split(separator: "\n") {
-            let fields = String(line).words
-            guard fields.count > 1, !fields[0].hasPrefix("#") else { continue }
-            let options = (fields.dropFirst(3).first ?? "").split(separator: ",")
-            let point = fields[1].replacing("\\040", with: " ")
-            let unit = UnitName("\(MountPoint.escaped(point)).mount")
-            func units(_ key: String) -> [UnitName] {
-                options.filter { $0.hasPrefix(key) }.map {
-                    UnitName(String($0.dropFirst(key.count)))
-                }
-            }
-            let required: [UnitName] = units("x-systemd.requires=")
-            facts[unit, default: UnitFacts()].needs += required
-            facts[unit]?.after += required + units("x-systemd.after=")
-            if options.contains(where: { option in optional.contains { option.hasPrefix($0) } }) {
-                continue
-            }
-            facts[unit]?.dependents.append("local-fs.target")
-            facts[unit]?.dependsOn += required
+    /// Records the dependencies that systemd's own generator derives from a line of fstab.
+    private mutating func read(_ line: FstabLine) {
+        let unit: UnitName = line.unit
+        facts[unit, default: UnitFacts()].needs += line.requires
+        facts[unit]?.dependsOn += line.requires
+        facts[unit]?.after += line.after
+        facts[unit]?.dependents += line.requiredBy
+        if line.isRequiredAtBoot { facts[unit]?.dependents.append("local-fs.target") }
+        if line.hasAutomount { facts[unit.automount, default: UnitFacts()].dependents.append(unit) }
+        for other in line.neededBy {
+            facts[other, default: UnitFacts()].needs.append(unit)
+            if Instance(target: other) != nil { attachedMounts[other, default: []].append(unit) }
         }
     }
 }

@@ -77,9 +77,10 @@ def write(files):
 
 
 @contextlib.contextmanager
-def installed(files, switch="", waits=True):
+def installed(files, switch="", waits=True, starts=True):
     """Writes files, enables and starts their units on every host, and yields the leader.
 
+    Without `starts`, the units are only enabled, which leaves their start to electd-switch.
     `switch` is added to [Switch] of electd.conf. At the end, no two hosts may have ticked at once.
     """
     leader = fleet.ready()
@@ -89,7 +90,7 @@ def installed(files, switch="", waits=True):
     for machine in fleet.machines:
         machine.write(CONFIGURATION, machine.file(CONFIGURATION).read_text() + f"[Switch]\n{switch}\n")
     began = boottime()
-    everywhere(f"{restart}; systemctl enable --now {'' if waits else '--no-block'} {enabled}")
+    everywhere(f"{restart}; systemctl enable {'--now' if starts else ''} {'' if waits else '--no-block'} {enabled}")
     yield leader
     ticks.never_at_once(fleet.machines, began)
 

@@ -1,0 +1,143 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The leader's services and its file systems: none writes beside its disk, and no follower waits for that disk."""
+
+import time
+
+import pytest
+
+from harness.pages import example
+from harness.systemd.fleet import everywhere, fleet, status
+from harness.systemd.jobs import runs_on
+from harness.systemd.lab import Machine
+from harness.systemd.units import INSTALL, ONESHOT, doctor_says, findings, installed, prints, transferred
+from harness.waiting import eventually
+
+MOUNT = "srv-data.mount"
+ATTACHED = "electd-leader.target.d/data.conf"
+# This kind of file system takes a second to mount, and fails while /run/absent exists.
+SLOW = '#!/bin/sh\nsleep 1; [ ! -e /run/absent ] && exec mount --bind "$1" "$2"\n'
+CRASH = "umount /srv/data; systemctl kill --signal=KILL app"
+WRITER = f"[Service]\nExecStart=sh -c 'while echo >>/srv/data/records; do sleep 0.1; done'\n{INSTALL}"
+
+
+def disk(options: str = "noauto") -> dict[str, str]:
+    """Prepares a disk for /srv/data on each machine, and returns its fstab."""
+    for machine in fleet.machines:
+        machine.write("/usr/sbin/mount.slow", SLOW, mode=0o755)
+    everywhere("mkdir -p /srv/disk /srv/data")
+    return {"/etc/fstab": f"/srv/disk /srv/data slow {options} 0 0\n"}
+
+
+def attached_disk(options: str = "noauto") -> dict[str, str]:
+    return disk(options) | {ATTACHED: example("electd-switch.8", "# systemctl edit electd-leader")}
+
+
+def wait_for_record(machine: Machine, name: str = "records") -> None:
+    file = machine.root / "srv/disk" / name
+    before = file.stat().st_size if file.exists() else 0
+    eventually(f"{name} grows on {machine.name}", lambda: file.exists() and file.stat().st_size > before, within=20)
+
+
+def assert_nothing_beside_the_disk() -> None:
+    """The machines' mounts are invisible from outside, so this sees what is under each mount point."""
+    found = [file for machine in fleet.machines for file in (machine.root / "srv/data").iterdir()]
+    assert not found, f"these were written under the mount point: {found}"
+
+
+def wait_for_job(machine: Machine, state: str, unit: str | None = None) -> dict:
+    def look() -> dict | None:
+        job = status(machine).get("job", {})
+        return job if (job.get("state"), job.get("unit")) == (state, unit) else None
+
+    return eventually(f"the job is {state} because of {unit}", look, within=20)
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("way", ["wants", "fstab"])
+def services_wait_for_the_disk(way: str) -> None:
+    """a daemon and a timer's oneshot wait for a slow or absent disk, but not for a disabled one"""
+    files = attached_disk() if way == "wants" else disk("x-systemd.wanted-by=electd-leader.target")
+    files |= {
+        "app.service": WRITER,
+        "report.timer": f"[Timer]\nOnBootSec=1ms\nOnCalendar=*:*:*\nAccuracySec=1ms\n{INSTALL}",
+        "report.service": "[Service]\nType=oneshot\nExecStart=sh -c 'echo >>/srv/data/reports'\n",
+    }
+    for machine in fleet.machines:
+        machine.write("/etc/systemd/system/old.mount", f"[Mount]\nWhat=/gone\nWhere=/old\nType=ext4\n{INSTALL}")
+    with installed(files, starts=False) as leader:
+        wait_for_record(leader)
+        assert "unit-mount-order" not in findings(leader), findings(leader)
+        fleet.others(leader)[0].run("touch", "/run/absent", check=True)
+        heir = transferred(leader)
+        wait_for_job(heir, "failed", MOUNT)
+        wait_for_job(heir, "starting", MOUNT)
+        heir.run("rm", "/run/absent", check=True)
+        wait_for_record(heir)
+        wait_for_record(heir, "reports")
+    assert_nothing_beside_the_disk()
+
+
+@pytest.mark.case
+@pytest.mark.ci
+def follower_lacks_the_disk() -> None:
+    """a follower boots, and restarts an enabled leader service, without asking for the leader's disk"""
+    files = attached_disk("noauto,x-systemd.requires=device.service") | {
+        # A container has no devices, so this service stands in for one.
+        "device.service": f"{ONESHOT}ExecStart=touch /srv/asked\n",
+        "app.service": f"{WRITER}WantedBy=multi-user.target\n",
+    }
+    with installed(files, starts=False) as leader:
+        wait_for_record(leader)
+        follower = fleet.others(leader)[0]
+        follower.run("systemctl", "restart", "app", check=True)
+        follower.reboot()
+        assert not (follower.root / "srv/asked").exists(), "the follower has asked for the disk"
+        assert "ordering cycle" not in follower.journal("-b"), "the boot has an ordering cycle"
+    assert_nothing_beside_the_disk()
+
+
+@pytest.mark.case
+def misspelt_mount() -> None:
+    """a mount point's hyphen that is not escaped keeps the service down, and status and doctor explain it"""
+    files = {
+        "/etc/fstab": "tmpfs /srv/app-data tmpfs noauto 0 0\n",
+        ATTACHED: "[Unit]\nWants=srv-app-data.mount\n",
+        "app.service": f"[Service]\nExecStartPre=touch /srv/started\nExecStart=sleep infinity\n{INSTALL}",
+    }
+    with installed(files, starts=False) as leader:
+        hint = r"no line for /srv/app/data, and a hyphen in a path is written \x2d"
+        assert hint in wait_for_job(leader, "failed", "srv-app-data.mount")["reason"]
+        doctor_says(fleet.others(leader)[0], hint)
+        time.sleep(2)
+        assert not (leader.root / "srv/started").exists(), "the service has started"
+
+
+@pytest.mark.case
+def services_follow_the_mount() -> None:
+    """a service stops and returns with its mount, and no crash after a plain umount restarts it too early"""
+    app = "[Service]\nExecStart=sh -c 'echo >>/srv/data/starts; exec sleep infinity'\n"
+    with installed(attached_disk() | {"app.service": app + INSTALL}, starts=False) as leader:
+        runs_on(leader, "app.service")
+        leader.run("systemctl", "stop", MOUNT, check=True)
+        assert leader.run("systemctl", "start", "app").returncode != 0, "the service starts without its disk"
+        wait_for_job(leader, "stopped", MOUNT)
+        for command in (f"systemctl start {MOUNT}", f"systemctl restart {MOUNT}", CRASH):
+            before = (leader.root / "srv/disk/starts").read_text()
+            leader.run("sh", "-c", command)
+            prints(leader, "wc -l </srv/disk/starts", str(len(before) + 1))
+            wait_for_job(leader, "running")
+    assert_nothing_beside_the_disk()
+
+
+@pytest.mark.case
+def oneshot_attaches_the_disk() -> None:
+    """a service that is ordered before the mount does not wait for it"""
+    files = attached_disk() | {
+        "attach.service": f"[Unit]\nBefore={MOUNT}\n{ONESHOT}ExecStart=rm /run/absent\n{INSTALL}",
+        "app.service": WRITER,
+    }
+    everywhere("touch /run/absent")
+    with installed(files, starts=False) as leader:
+        wait_for_record(leader)
+        wait_for_record(transferred(leader))
+    assert_nothing_beside_the_disk()
