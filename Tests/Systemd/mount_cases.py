@@ -9,7 +9,17 @@ from harness.pages import example
 from harness.systemd.fleet import everywhere, fleet, status
 from harness.systemd.jobs import runs_on
 from harness.systemd.lab import Machine
-from harness.systemd.units import INSTALL, ONESHOT, doctor_says, findings, installed, prints, transferred
+from harness.systemd.releases import install_previous_release
+from harness.systemd.units import (
+    INSTALL,
+    ONESHOT,
+    doctor_findings,
+    doctor_says,
+    findings,
+    installed,
+    prints,
+    transferred,
+)
 from harness.waiting import eventually
 
 MOUNT = "srv-data.mount"
@@ -140,4 +150,63 @@ def oneshot_attaches_the_disk() -> None:
     with installed(files, starts=False) as leader:
         wait_for_record(leader)
         wait_for_record(transferred(leader))
+    assert_nothing_beside_the_disk()
+
+
+def mounted() -> list[Machine]:
+    return [machine for machine in fleet.machines if machine.run("mountpoint", "/srv/data").returncode == 0]
+
+
+@pytest.mark.case
+def required_disk_follows_the_leader() -> None:
+    """a noauto disk that only an enabled leader service requires is mounted nowhere else, even after a boot"""
+    files = disk() | {"app.service": f"[Unit]\nRequiresMountsFor=/srv/data\n{WRITER}WantedBy=multi-user.target\n"}
+    with installed(files) as leader:
+        wait_for_record(leader)
+        assert mounted() == [leader]
+        heir = transferred(leader)
+        wait_for_record(heir)
+        assert mounted() == [heir]
+        leader.reboot()
+        assert mounted() == [heir] and "Mounting srv-data" not in leader.journal("-b")
+        assert not {"unit-outside", "unit-mount-order"} & set(doctor_findings(heir)), findings(heir)
+    assert_nothing_beside_the_disk()
+
+
+@pytest.mark.case
+def replicas_keep_their_disks() -> None:
+    """the leader's backup of a replicated database takes neither the disk nor the database from a follower"""
+    requires = "[Unit]\nRequiresMountsFor=/srv/data\n"
+    files = disk() | {
+        "db.service": "[Service]\nWorkingDirectory=/srv/data\nExecStart=sleep infinity\n"
+        "[Install]\nWantedBy=multi-user.target\n",
+        "backup.timer": f"[Timer]\nOnCalendar=*:*:*\nAccuracySec=1ms\n{INSTALL}",
+        "backup.service": f"{requires}[Service]\nType=oneshot\nExecStart=sh -c 'echo >>/srv/data/backups'\n",
+    }
+    with installed(files) as leader:
+        wait_for_record(leader, "backups")
+        before = [machine.show("db", "MainPID") for machine in fleet.machines]
+        wait_for_record(transferred(leader), "backups")
+        assert mounted() == fleet.machines
+        assert [machine.show("db", "MainPID") for machine in fleet.machines] == before, "a database was stopped"
+        doctor_says(leader, f"{MOUNT}, which stays mounted on every host, because it is also needed by db.service")
+
+
+@pytest.mark.case
+@pytest.mark.machines("bare")
+def upgrade_keeps_the_disk() -> None:
+    """an upgrade restarts no service of a disk that the job requires, and takes that disk from the followers"""
+    install_previous_release()
+    files = disk() | {"app.service": f"[Unit]\nRequiresMountsFor=/srv/data\n{WRITER}"}
+    with installed(files) as leader:
+        wait_for_record(leader)
+        before = [leader.show(unit, "InvocationID") for unit in ("app", "job")]
+        for machine in [*fleet.others(leader), leader]:
+            fleet.install(machine)
+            machine.run("electctl", "wait-ready", "--timeout", "30s", check=True)
+        eventually("only the leader has the disk", lambda: mounted() == [leader], within=15)
+        assert [leader.show(unit, "InvocationID") for unit in ("app", "job")] == before, "a service was restarted"
+        heir = transferred(leader)
+        wait_for_record(heir)
+        assert mounted() == [heir]
     assert_nothing_beside_the_disk()

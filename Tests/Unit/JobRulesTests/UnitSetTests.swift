@@ -227,6 +227,21 @@ struct UnitSetTests {
         )
     }
 
+    @Test("a mount outside the job is reported with the other units that need it")
+    func sharedMount() {
+        var facts: [UnitName: UnitFacts] = [
+            target: UnitFacts(needs: ["backup.timer"]),
+            "backup.timer": UnitFacts(dependents: ["backup.service"]),
+            "backup.service": UnitFacts(needs: ["-.mount", "srv.mount"]),
+        ]
+        #expect(UnitSet(facts).unread.filter(\.isMount) == ["srv.mount"])
+        facts["srv.mount"] = UnitFacts(neededBy: ["db.service", "backup.service"])
+        #expect(
+            UnitReport(UnitSet(facts).setupFindings()).all(.outside)
+                == [.init(.outside, "srv.mount", "backup.service db.service")]
+        )
+    }
+
     private func findings(on unit: UnitName, _ facts: UnitFacts) -> [UnitReport.Kind] {
         UnitSet([target: UnitFacts(needs: [unit]), unit: facts]).setupFindings().map(\.kind)
     }

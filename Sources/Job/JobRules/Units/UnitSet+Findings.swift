@@ -16,6 +16,10 @@ extension UnitSet {
         "-", "usr", "var", "tmp", "var-tmp", "var-lib", "var-log", "var-cache", "run", "home",
     ]
 
+    static func isDataMount(_ unit: UnitName) -> Bool {
+        unit.isMount && !systemMounts.contains(unit.stem)
+    }
+
     /// Finds mistakes in the setup of the units, and the known limitations that apply to them; see
     /// electd-switch(8).
     package func setupFindings(runtime: String? = nil) -> [UnitReport.Line] {
@@ -106,7 +110,7 @@ extension UnitSet {
     private func findings(onLeaderUnit unit: UnitName) -> [UnitReport.Line] {
         let facts = self[unit]
         var lines = facts.needs.sorted().filter(isUnmanagedDependency).map {
-            UnitReport.Line(.outside, $0, unit.text)
+            UnitReport.Line(.outside, $0, ([unit] + otherUsers(of: $0)).joined(separator: " "))
         }
         if follower.units.contains(unit) { lines.append(.init(.bothTargets, unit)) }
         if facts.isRefused {
@@ -156,11 +160,19 @@ extension UnitSet {
         }
     }
 
+    /// The units outside the job that pull this mount in, and so keep it from being a leader unit.
+    private func otherUsers(of unit: UnitName) -> [UnitName] {
+        guard unit.isMount else { return [] }
+        return Set(self[unit].neededBy).sorted().filter {
+            leader.parents[$0] == nil && leader.parents[$0.template] == nil
+        }
+    }
+
     /// Whether this dependency of the job deserves a warning because electd does not manage it, so
     /// that it can run on several hosts although the administrator may not expect that.
     private func isUnmanagedDependency(_ unit: UnitName) -> Bool {
         guard leader.parents[unit] == nil, !unit.text.hasPrefix("systemd-") else { return false }
-        if unit.isMount { return !Self.systemMounts.contains(unit.stem) }
+        if unit.isMount { return Self.isDataMount(unit) }
         let facts = self[unit]
         // Do not warn if another cluster manages the unit. A virtual IP is the exception, because
         // it gets a gate automatically, so its gate does not show what the administrator intended.

@@ -108,8 +108,10 @@ package struct UnitSet {
             let named: [UnitName] = unattachedNames(of: group).filter { !$0.hasSpecifier }.map(
                 \.completed
             )
-            return Array(group.observed) + group.parents.keys + templates + named
-                + group.units.flatMap { self[$0].needs }.filter(\.isService)
+            let needed: [UnitName] = group.units.flatMap { self[$0].needs }.filter {
+                $0.isService || Self.isDataMount($0)
+            }
+            return Array(group.observed) + group.parents.keys + templates + named + needed
                 + group.units.flatMap { self[$0].triggeredBy }
         }
         let promoted: [UnitName] = promotions.flatMap(promotedServices)

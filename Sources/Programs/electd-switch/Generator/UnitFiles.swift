@@ -33,6 +33,10 @@ struct UnitFiles {
     private(set) var scripts: Set<UnitName> = []
     /// The mounts that their lines in fstab attach to each of electd's targets.
     private(set) var attachedMounts: [UnitName: [UnitName]] = [:]
+    /// The file systems of fstab, and of the administrator's mount units.
+    private(set) var mounts: [UnitName: RequiredMounts.Definition] = [:]
+    /// The mounts that belong to each leader target only because its units require them.
+    private(set) var requiredMounts: [UnitName: [UnitName]] = [:]
     /// All paths at which each file or directory name was found, in the order of precedence.
     private var paths: [String: [String]] = [:]
     private var aliases: [UnitName: UnitName] = [:]
@@ -87,6 +91,29 @@ struct UnitFiles {
         for (unit, read) in facts {
             for mount in read.dependsOn where mount.isMount {
                 facts[mount]?.dependents.append(unit)
+            }
+        }
+        // The mount units of packages are left out, because they are parts of the system.
+        for (unit, text) in texts
+        where unit.isMount && paths[unit.text]?.first?.contains("/etc/systemd/") == true {
+            let isOnDemand: Bool = mounts[unit]?.isOnDemand ?? true
+            mounts[unit] = .init(type: text["Type"] ?? "", paths: [], isOnDemand: isOnDemand)
+        }
+        if mounts.values.contains(where: \.isOnDemand) { addRequiredMounts() }
+    }
+
+    /// Lets each mount that only a leader's units require stop with that leader's target. The target
+    /// does not start it, so a disk that only a timer's service needs cannot keep the others down.
+    private mutating func addRequiredMounts() {
+        let required = RequiredMounts(self)
+        for set in sets {
+            let owned: [UnitName] = required.owned(by: set).filter {
+                !set.leader.units.contains($0)
+            }
+            requiredMounts[set.leader.target] = owned
+            for mount in owned { facts[mount]?.dependsOn.append(set.leader.target) }
+            for unit in set.leader.units + owned {
+                facts[unit]?.needs += required.required(by: unit)
             }
         }
     }
@@ -303,6 +330,7 @@ struct UnitFiles {
     /// Records the dependencies that systemd's own generator derives from a line of fstab.
     private mutating func read(_ line: FstabLine) {
         let unit: UnitName = line.unit
+        mounts[unit] = line.definition
         facts[unit, default: UnitFacts()].needs += line.requires
         facts[unit]?.dependsOn += line.requires
         facts[unit]?.after += line.after
