@@ -202,9 +202,9 @@ def more_services():
 
 @pytest.mark.case
 def host_unharmed():
-    """sshd and OpenVPN keep their processes although a member reaches them, and the doctor finds `su`"""
+    """sshd and OpenVPN keep their processes although a member reaches them"""
     files = {
-        "work.service": f"[Service]\nExecStart=/bin/sh -c 'su - root -c \"sleep 40\"; :'\n{INSTALL}",
+        "work.service": f"[Service]\nExecStart=sleep infinity\n{INSTALL}",
         "ssh.service.d/work.conf": "[Unit]\nRequires=work.service\n",
         "openvpn@.service.d/work.conf": "[Unit]\nPartOf=work.service\n",
         "/etc/openvpn/lab.conf": "dev null\nlocal 127.0.0.1\n",
@@ -216,7 +216,7 @@ def host_unharmed():
     with installed(files) as leader:
         everywhere("systemctl restart ssh openvpn@lab")
         before = processes()
-        for text in ("needs ssh.service", "openvpn@lab.service may carry", "unit-escapes: processes of work.service"):
+        for text in ("needs ssh.service", "openvpn@lab.service may carry"):
             doctor_says(leader, text)
         cut_off(transferred(leader))
         assert "0" not in before and processes() == before, f"{before} became {processes()}"

@@ -92,9 +92,9 @@ extension UnitFacts {
         let programs = commands("ExecStart").compactMap { $0.first?.fileName }
         isPlaceholder =
             programs == ["true"] && (commands("ExecStartPre") + commands("ExecStartPost")).isEmpty
-        // su and docker usually start work outside the unit's control group. A promotion is exempt,
-        // because it may use them to talk to a service that runs on every host.
-        if !isPromotion { cgroupEscapeCause = programs.first(where: ["su", "docker"].contains) }
+        // docker usually starts work outside the unit's control group. A promotion is exempt, because
+        // it may only talk to a service that runs on every host.
+        if !isPromotion, programs.contains("docker") { cgroupEscapeCause = "docker" }
         cgroupEscapeCause =
             commands("ExecStart").compactMap(EscapingCommand.container).first ?? cgroupEscapeCause
         isCertainToEscape = commands("ExecStart").contains(where: EscapingCommand.isCertain)

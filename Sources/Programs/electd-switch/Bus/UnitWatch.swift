@@ -44,6 +44,20 @@ struct UnitWatch: ~Copyable {
 
     mutating func drainNewScopes() -> [UnitName: Set<UnitName>] { tracker.scopes.drain() }
 
+    /// The service whose main process or present command is this process; nil if there is none, or
+    /// if systemd does not answer.
+    mutating func service(running process: Int32, among services: [UnitName]) -> UnitName? {
+        for unit in services {
+            for property in ["ControlPID", "MainPID"] {
+                guard let found = try? bus?.value(property, in: "Service", of: unit) else {
+                    return nil
+                }
+                if found.number == process { return unit }
+            }
+        }
+        return nil
+    }
+
     // Asks systemd to start the unit. Errors are ignored here and below, because the supervisor
     // repeats any request that has had no effect.
 

@@ -8,8 +8,8 @@ import Linux
 /// unit does not reach it. There are four kinds of evidence:
 ///
 /// - The unit's main process is in a scope; see `MainProcessWatch`.
-/// - A scope consists of children of the unit's processes, as after `podman run` or `su`. If it is a
-///   container, it is ended with the unit. Any other scope may be somebody's login session.
+/// - A scope consists of children of the unit's processes, as after `podman run` or `su`. A container,
+///   or one of the `SuSessions`, is ended with the unit. Any other scope may be somebody's login session.
 /// - A process of the unit is a client that has asked an engine such as Docker to run a container.
 /// - A container appeared while a oneshot was starting, as with `docker compose up -d` in a script.
 struct EscapeWatch {
@@ -23,6 +23,8 @@ struct EscapeWatch {
     private(set) var lines: [UnitReport.Line] = []
     /// The scopes that were examined already; nil for those that are harmless.
     private var scopes: [UnitName: Origin?] = [:]
+    /// The scopes that have appeared since, each with the units that were starting then.
+    private var newScopes: [UnitName: Set<UnitName>] = [:]
     private var mainProcesses = MainProcessWatch()
     private var pollAt = Instant.zero
 
@@ -35,23 +37,28 @@ struct EscapeWatch {
     private static let engineClients = 32
     private static let commandLineBytes = 16384
 
-    /// Returns the containers and processes that must end with their units.
-    ///
-    /// - Parameter newScopes: each with the units that were starting when it appeared.
-    mutating func update(_ seen: Observation, newScopes: [UnitName: Set<UnitName>], at now: Instant)
+    /// Returns the containers, sessions and processes that must end with their units.
+    mutating func update(_ seen: Observation, systemd: inout UnitWatch, at now: Instant)
         -> EscapedWork
     {
         var escapedWork = seen.files.escapedWork
         let isNeeded = seen.files.listed != nil || !lines.isEmpty || escapedWork != EscapedWork()
-        guard isNeeded, pollAt <= now || !newScopes.isEmpty || mainProcesses.hasNewProcess(seen)
+        // This cannot wait for the states of the units. If su starts a daemon, it exits soon, and
+        // then nothing links the session to its unit.
+        for (scope, starting) in systemd.drainNewScopes() where isNeeded {
+            newScopes[scope] = starting
+            scopes.removeValue(forKey: scope)
+            escapedWork.owners[scope] = Self.owner(ofSession: scope, seen, &systemd)
+        }
+        guard seen.isCurrent, isNeeded,
+            pollAt <= now || !newScopes.isEmpty || mainProcesses.hasNewProcess(seen)
         else { return escapedWork }
+        defer { newScopes = [:] }
         pollAt = now + Self.pollInterval
         let owners = ControlGroups(of: seen.all(.leader).filter(\.isService)).owners
         let present = ControlGroups.scopes
-        scopes = scopes.filter { present.contains($0.key) && newScopes[$0.key] == nil }
-        escapedWork.owners = escapedWork.owners.filter {
-            present.contains($0.key) && newScopes[$0.key] == nil
-        }
+        scopes = scopes.filter { present.contains($0.key) }
+        escapedWork.owners = escapedWork.owners.filter { present.contains($0.key) }
         escapedWork.moved = mainProcesses.update(seen, presentScopes: present)
 
         let deadline = Instant.now() + Self.timeForOldScopes
@@ -65,22 +72,50 @@ struct EscapeWatch {
             scopes.updateValue(origin, forKey: scope)
             if let origin, origin.isProved, scope.isContainerScope {
                 escapedWork.owners[scope] = origin.unit
+            } else if escapedWork.owners[scope] == nil {
+                escapedWork.owners[scope] = Self.owner(ofSession: scope, seen, &systemd)
             }
         }
 
-        lines = findings(owners).filter { seen.set[$0.key].cgroupEscapeCause == nil }
-            .sorted { $0.key < $1.key }.map { .init(.escapes, $0, $1) }
+        let sessions = Set(escapedWork.owners.keys.filter(\.isLoginSession))
+        lines = findings(owners, except: sessions).filter {
+            seen.set[$0.key].cgroupEscapeCause == nil
+        }
+        .sorted { $0.key < $1.key }.map { .init(.escapes, $0, $1) }
         return escapedWork
     }
 
-    private func findings(_ owners: [pid_t: UnitName]) -> [UnitName: String] {
-        var findings = mainProcesses.scopes.mapValues { "its main process has moved to \($0)" }
+    /// The leader unit that has opened this session with su; nil for any other scope.
+    private static func owner(
+        ofSession scope: UnitName,
+        _ seen: Observation,
+        _ systemd: inout UnitWatch
+    )
+        -> UnitName?
+    {
+        guard scope.isLoginSession else { return nil }
+        let group = ControlGroups(of: [scope])
+        guard group.processes.count <= processesOfScope,
+            let opener = SuSessions.opener(among: group.topProcesses)
+        else { return nil }
+        let services: [UnitName] = seen.all(.leader).filter(\.isService)
+        // If su is the unit's own command, its parent is systemd.
+        if opener.parent == 1 { return systemd.service(running: opener.process, among: services) }
+        return ControlGroup.units(around: opener.parent).first(where: services.contains)
+    }
+
+    private func findings(_ owners: [pid_t: UnitName], except sessions: Set<UnitName>)
+        -> [UnitName: String]
+    {
+        var findings = mainProcesses.scopes.filter { !sessions.contains($0.value) }
+            .mapValues { "its main process has moved to \($0)" }
         for process in owners.keys.sorted().filter(Self.isEngine).prefix(Self.engineClients) {
             if let unit = owners[process], let cause = Self.container(startedBy: process) {
                 findings[unit] = cause
             }
         }
-        for case (let scope, let origin?) in scopes.sorted(by: { $0.key < $1.key }) {
+        for case (let scope, let origin?) in scopes.sorted(by: { $0.key < $1.key })
+        where !sessions.contains(scope) {
             let place = scope.isLoginSession ? "a login session" : scope.text
             findings[origin.unit] =
                 origin.isProved ? place : "\(place), which began during its start"
