@@ -24,6 +24,18 @@ from harness.waiting import PATIENCE, eventually
 
 
 @pytest.mark.case
+def run_refuses_a_container() -> None:
+    """run refuses a container that it could not stop, but not another command of the same engine"""
+    with alone(election=LONG_LEASE) as host:
+        docker = host.directory / "docker"
+        docker.symlink_to(shutil.which("echo"))
+        for command in ([str(docker), "run", "app"], ["sh", "-c", f"cd /; {docker} compose up"]):
+            assert "its container would outlive" in does(host, "run", "--", *command, status=5, ask=False)
+        with started(host, "run", "--", str(docker), "exec", "db", "backup") as run:
+            assert result(run)[:2] == (0, b"exec db backup\n")
+
+
+@pytest.mark.case
 def job_without_its_first_thread():
     """a job that /proc shows as a zombie, while another thread works, ends with the lease"""
     with alone(election=EXPIRING_LEASE) as host:
