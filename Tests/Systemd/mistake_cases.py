@@ -8,7 +8,19 @@ import pytest
 
 from harness.systemd.daemon import KEY, electctl, follower, says
 from harness.systemd.fleet import CONFIGURATION, everywhere, fleet, is_healthy, status
-from harness.systemd.units import UNITS, doctor_findings, doctor_says, edit, findings, prints, transferred, write
+from harness.systemd.jobs import runs_on
+from harness.systemd.units import (
+    INSTALL,
+    UNITS,
+    doctor_findings,
+    doctor_says,
+    edit,
+    findings,
+    installed,
+    prints,
+    transferred,
+    write,
+)
 from harness.waiting import eventually
 
 TARGET = "electd-leader.target"
@@ -232,3 +244,21 @@ def no_standby_has_the_job():
     leader.run("touch", "/run/enough", check=True)
     assert polling.communicate(timeout=30)[0] == f'without_job":["{second.name}"\n'
     assert not has_fault()
+
+
+@pytest.mark.case
+def restart_is_ignored() -> None:
+    """a crashed service is restarted although systemd ignores its Restart=, in a wrong section or with a comment"""
+    service = "[Service]\nExecStart=sleep infinity\n"
+    files = {
+        "section.service": f"{service}{INSTALL}Restart=always\n",
+        "comment.service": f"{service}Restart=always  # keep it up\n{INSTALL}",
+    }
+    with installed(files) as leader:
+        for unit in files:
+            runs_on(leader, unit)
+            assert leader.show(unit, "Restart") == {"Restart": "no"}, "systemd has accepted the line"
+            first = leader.show(unit, "InvocationID")
+            leader.run("systemctl", "kill", "--signal=KILL", unit, check=True)
+            eventually(f"{unit} restarts", lambda one=unit, old=first: leader.show(one, "InvocationID") != old)
+            runs_on(leader, unit)

@@ -54,7 +54,7 @@ package struct UnitFacts: Equatable {
     /// Whether systemd has made it from a SysV script.
     package var isScript = false
     package var remainsAfterExit = false
-    /// `Restart=`; nil if no file sets it.
+    /// `Restart=`; nil if no file sets it in a way that systemd accepts.
     package var restart: RestartPolicy?
     /// False if only electd's generator has set `Restart=`.
     package var hasOwnRestart = false

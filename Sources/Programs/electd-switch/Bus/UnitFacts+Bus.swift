@@ -69,8 +69,10 @@ extension UnitFacts {
             isElectdTarget: Instance(target: unit) != nil
         )
         restart = values["Restart"].map { RestartPolicy($0.text) }
-        if restart == .no { restart = own["Restart"].map { RestartPolicy($0) } }
-        hasOwnRestart = own["Restart"] != nil
+        // The files only tell an explicit `no` from the default. If they have another value, systemd
+        // has ignored that line, for example because of a comment at its end.
+        if restart == .no, own["Restart"]?.words.first != "no" { restart = nil }
+        hasOwnRestart = restart != nil && own["Restart"] != nil
         stopsWhenUnneeded = value("StopWhenUnneeded").number == 1
         hasPIDFile = value("PIDFile").text != ""
         declared = (Self.starts + Self.startedBy).flatMap(own.words).map { UnitName($0) }
