@@ -31,4 +31,15 @@ struct UnitFactsTests {
         #expect(facts.hasOwnRestart == (expected != nil))
         #expect(facts.restartsAfterKill == (expected == "always"))
     }
+
+    @Test("the unit of a pod's quadlet is no escape, unlike one that starts a whole pod by hand")
+    func pod() {
+        let words: [BusValue] = "podman pod start --pod-id-file=/run/a".words.map(BusValue.text)
+        let start: BusValue = .list([.list([.text("/usr/bin/podman"), .list(words)])])
+        let causes: [String?] = ["/etc/containers/systemd/a.pod", ""].map { source in
+            UnitFacts(of: "a-pod.service", ["SourcePath": .text(source), "ExecStart": start])
+                .cgroupEscapeCause
+        }
+        #expect(causes == [nil, "podman start"])
+    }
 }

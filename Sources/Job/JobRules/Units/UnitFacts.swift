@@ -66,6 +66,9 @@ package struct UnitFacts: Equatable {
     package var isPlaceholder = false
     /// The setting or command that moves processes out of the unit's control group, if any.
     package var cgroupEscapeCause: String?
+    /// Whether Podman has made the unit from a `.pod` quadlet. It starts only the pod's idle infra
+    /// container, whereas each container that does any work has a unit of its own.
+    package var isPod = false
     /// Whether a command of the unit is certain to start a container outside it.
     package var isCertainToEscape = false
     /// Whether a drop-in of electd blocks the unit for that reason.

@@ -102,6 +102,8 @@ extension UnitFacts {
         isCertainToEscape = commands("ExecStart").contains(where: EscapingCommand.isCertain)
         if value("PAMName").text != "" { cgroupEscapeCause = "PAMName=" }
         if value("SourcePath").text.hasSuffix(".kube") { cgroupEscapeCause = "podman kube" }
+        isPod = value("SourcePath").text.hasSuffix(".pod")
+        if isPod { cgroupEscapeCause = nil }
 
         let intervals = value("TimersMonotonic").list.map {
             "\($0[0].text.dropLast("USec".count))Sec="

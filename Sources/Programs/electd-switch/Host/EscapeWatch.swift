@@ -78,10 +78,9 @@ struct EscapeWatch {
         }
 
         let sessions = Set(escapedWork.owners.keys.filter(\.isLoginSession))
-        lines = findings(owners, except: sessions).filter {
-            seen.set[$0.key].cgroupEscapeCause == nil
-        }
-        .sorted { $0.key < $1.key }.map { .init(.escapes, $0, $1) }
+        lines = findings(owners, except: sessions)
+            .filter { seen.set[$0.key].cgroupEscapeCause == nil && !seen.set[$0.key].isPod }
+            .sorted { $0.key < $1.key }.map { .init(.escapes, $0, $1) }
         return escapedWork
     }
 
