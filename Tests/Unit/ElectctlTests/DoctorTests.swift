@@ -406,6 +406,23 @@ struct DoctorTests {
         #expect(rule("accept", "ip saddr 10.0.0.2 return", "udp dport 7377 drop") == nil)
     }
 
+    @Test(
+        "a chain is blamed only for the addresses of its family",
+        arguments: [
+            ("inet", [true, true]), ("ip", [true, false]), ("ip6", [false, true]),
+            ("arp", [false, false]),
+        ]
+    )
+    func firewallFamily(family: String, isBlamed: [Bool]) throws {
+        let firewall = Firewall(asking: RecordedRules.nft("drop", [], family: family))
+        let hosts: [SocketAddress] = try ["10.0.0.2", "fd77::2"].map {
+            try #require(SocketAddress(numericHost: $0, port: 7377))
+        }
+        #expect(hosts.map { firewall.rule(dropping: $0, port: 7377) != nil } == isBlamed)
+        #expect(hosts.map { firewall.rule(droppingAllLike: [$0], port: 7377) != nil } == isBlamed)
+        #expect((firewall.rule(droppingAllLike: [], port: 7377) != nil) == (family == "inet"))
+    }
+
     @Test("a host that cannot join names the rule that drops the reply for which it waits")
     func failedJoin() throws {
         var status = FakeElectd.Samples.status(FakeElectd.Samples.answer(.unsure))

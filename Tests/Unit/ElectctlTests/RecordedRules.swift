@@ -13,8 +13,10 @@ enum RecordedRules {
 
     /// A host whose chain `input` has these rules. Its other chains drop everything, but see no
     /// incoming packet.
-    static func nft(_ policy: String, _ rules: [String]) -> ([String]) -> String? {
-        let table = #""family": "inet", "table": "filter""#
+    static func nft(_ policy: String, _ rules: [String], family: String = "inet") -> ([String]) ->
+        String?
+    {
+        let table = #""family": "\#(family)", "table": "filter""#
         var objects: [String] = [
             #"{"metainfo": {"json_schema_version": 1}}"#,
             #"{"chain": {\#(table), "name": "members"}}"#,

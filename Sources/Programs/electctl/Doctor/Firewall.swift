@@ -51,9 +51,23 @@ struct Firewall {
     }
 
     /// The rule that drops UDP from `source` to `port`; nil if there is none, or that is unclear.
-    func rule(dropping source: SocketAddress?, port: UInt16) -> String? {
+    func rule(dropping source: SocketAddress, port: UInt16) -> String? {
+        rule(dropping: source, isIPv4: source.isIPv4, port: port)
+    }
+
+    /// The rule that drops UDP to `port` from any source, in the families of all these addresses.
+    /// Without an address, it must do so for both IPv4 and IPv6.
+    func rule(droppingAllLike addresses: [SocketAddress], port: UInt16) -> String? {
+        let families: [Bool] = addresses.isEmpty ? [true, false] : addresses.map(\.isIPv4)
+        let rules: [String] = families.compactMap { rule(dropping: nil, isIPv4: $0, port: port) }
+        return rules.count == families.count ? rules.first : nil
+    }
+
+    private func rule(dropping source: SocketAddress?, isIPv4: Bool, port: UInt16) -> String? {
+        let otherFamilies: [String] = ["arp", isIPv4 ? "ip6" : "ip"]
         for case let chain? in objects.map(\.chain)
-        where chain.hook == "input" || chain.hook == "prerouting" {
+        where ["input", "prerouting"].contains(chain.hook) && !otherFamilies.contains(chain.family)
+        {
             let rules: [Rule] = objects.compactMap(\.rule).filter {
                 ($0.family, $0.table, $0.chain) == (chain.family, chain.table, chain.name)
             }

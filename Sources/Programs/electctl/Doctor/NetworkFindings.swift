@@ -352,7 +352,10 @@ struct PathSnapshot {
             )
         }
         if !unheard.isEmpty {
-            let rule = firewall.rule(dropping: nil, port: port)
+            let addresses: [SocketAddress] = own.filter { !$0.heard }.compactMap {
+                try? Endpoint($0.address).socketAddress
+            }
+            let rule = firewall.rule(droppingAllLike: addresses, port: port)
             return unheard + (rule.map { [dropped(from: "every host", by: $0)] } ?? [])
         }
         // If this host is the one with the wrong key, only the leader keeps contacting it.
@@ -406,11 +409,15 @@ struct PathSnapshot {
         default: return []
         }
         let firewall = Firewall(asking: nft)
-        if let rule = firewall.rule(dropping: nil, port: port) {
+        // If the members are known only by name, this host's addresses show the cluster's family.
+        let numeric: [SocketAddress] = awaited.compactMap(\.socketAddress)
+        let local: [SocketAddress] = own.compactMap { try? Endpoint($0.address).socketAddress }
+        if let rule = firewall.rule(droppingAllLike: numeric.isEmpty ? local : numeric, port: port)
+        {
             return [dropped(from: "every host", by: rule)]
         }
         return awaited.compactMap { sender in
-            firewall.rule(dropping: sender.socketAddress, port: port)
+            sender.socketAddress.flatMap { firewall.rule(dropping: $0, port: port) }
                 .map { dropped(from: sender.host, by: $0) }
         }
     }
