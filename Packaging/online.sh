@@ -6,8 +6,8 @@
 
 [ "${EXIT_CODE:-}:${EXIT_STATUS:-}" = exited:0 ] || exit 0
 
-# The arguments collect the units to start.
-set --
+# The arguments collect the units to start. Once the wait is active, a unit that requires it can restart at any time.
+set -- electd-wait-leader.service
 
 # If electd-wait-leader.service has given up at boot, the units that require it have never started.
 if systemctl is-failed --quiet electd-wait-leader.service; then
@@ -20,4 +20,4 @@ fi
 
 # If the target is active, another start of it would start units that an administrator has stopped.
 systemctl is-active --quiet electd-online.target || set -- electd-online.target "$@"
-[ $# -eq 0 ] || exec systemctl --no-block start "$@"
+exec systemctl --no-block start "$@"

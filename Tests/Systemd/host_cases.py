@@ -143,9 +143,11 @@ def waits_for_a_leader():
     for machine in fleet.machines:
         machine.run("systemctl", "stop", "electd.service", check=True)
     machine = fleet.machines[0]
+    # The wait has been active since the first leader, so put it back into its state at boot.
+    machine.run("systemctl", "stop", "electd-wait-leader.service", check=True)
     fails_with_the_wait(machine)
     machine.run("systemctl", "--no-block", "start", "electd-wait-leader.service", check=True)
-    eventually("the unit also starts electd", lambda: machine.is_active("electd.service"))
+    assert not machine.is_active("electd.service"), "the unit has started an electd that was stopped"
     state = machine.show("electd-wait-leader.service", "ActiveState")["ActiveState"]
     assert state == "activating", f"without a majority the unit is {state}"
     machine.run("systemctl", "start", "electd.service", check=True)
