@@ -52,6 +52,22 @@ def fenced_by_default() -> None:
 
 
 @pytest.mark.case
+@pytest.mark.parametrize("setting", ["ExecStartPre", "ExecStart"])
+def promotion_is_refused(setting: str) -> None:
+    """a test in ExecStartPre= spares the replica; after one in ExecStart=, the fence gives that as its reason"""
+    with installed(database(more=f"{setting}=test ! -e /run/db/lags")) as leader:
+        is_only_primary(leader)
+        fleet.others(leader)[0].run("touch", "/run/db/lags", check=True)
+        replica = transferred(leader)
+        prints(replica, "electctl job", "db-primary.service failed")
+        process = replica.show("db", "MainPID")
+        is_only_primary(transferred(replica))
+        said = replica.journal("-u", "electd-switch")
+        assert (replica.show("db", "MainPID") == process) == (setting == "ExecStartPre"), said
+        assert ("the start of db-primary.service may have taken effect" in said) == (setting == "ExecStart"), said
+
+
+@pytest.mark.case
 def reload_during_a_demotion() -> None:
     """a healthy transfer kills nothing, even if a daemon-reload erases the status of the demotion"""
     with installed(database(more="ExecStopPost=systemctl daemon-reload")) as leader:

@@ -31,6 +31,21 @@ struct FenceTests {
         UnitReport(set.setupFindings()).all(.unfenced).map(\.unit)
     }
 
+    @Test("the reason for a kill tells a failed start from a failed demotion")
+    func reason() {
+        var files = SwitchState(listed: [fenced, unfenced], markers: [unfenced: .begun])
+        files.fence = Fence(implied: [fenced: ["db.service"]])
+        for marker in [Marker.finished("1"), .repeated] {
+            files.markers[fenced] = marker
+            #expect(files.reasonToFence == "the demotion of \(fenced) has failed or is late")
+        }
+        files.markers[fenced] = .begun
+        #expect(
+            files.reasonToFence
+                == "the start of \(fenced) may have taken effect, although it has not succeeded"
+        )
+    }
+
     @Test("by default, a promotion is fenced by its own services, and by no other leader unit")
     func implied() {
         let set: UnitSet = set(["db.service": Self.service(), "app.service": Self.service()])
