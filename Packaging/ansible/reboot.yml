@@ -24,22 +24,12 @@
   hosts: electd_reboot_first:electd_reboot_last
   become: true
   gather_facts: false
-  # ok-to-stop is not a lock, so only one host may be between the check and its return.
   serial: 1
   any_errors_fatal: true
+  vars:
+    electd_socket_paths: >-
+      {{ electd_sockets.files | map(attribute='path') | select('match', '/run/electd[@/]') | sort }}
   tasks:
-    - name: Wait until the cluster can do without this host
-      ansible.builtin.command: electctl ok-to-stop --wait --timeout {{ electd_timeout | default('5min') | quote }}
-      check_mode: false
-      changed_when: false
-
-    - name: Reboot
-      ansible.builtin.reboot:
-
-    - name: Wait until this host counts again and the job runs
-      ansible.builtin.command: electctl wait-ready --timeout {{ electd_timeout | default('5min') | quote }}
-      changed_when: false
-
     - name: Find the clusters of this host
       ansible.builtin.find:
         paths: /run
@@ -49,9 +39,51 @@
         depth: 2
       register: electd_sockets
 
-    - name: Read their status
+    # The lock belongs to the whole host, so taking it again would not keep this play out of that upgrade.
+    - name: Make sure that this host is not being upgraded
       ansible.builtin.command: electctl status --json --socket {{ item | quote }}
-      loop: "{{ electd_sockets.files | map(attribute='path') | select('match', '/run/electd[@/]') | sort }}"
+      loop: "{{ electd_socket_paths }}"
+      register: electd_before
+      vars:
+        electd_status: "{{ electd_before.stdout | from_json }}"
+        electd_locks: "{{ electd_status.locks | default([]) }}"
+      check_mode: false
+      changed_when: false
+      failed_when: electd_status.self in electd_locks | selectattr('name', 'eq', 'upgrade') | map(attribute='host')
+
+    - name: Take this host's turn
+      block:
+        - name: Wait until no other host is being patched
+          ansible.builtin.command: >-
+            electctl lock upgrade --socket {{ item | quote }} --timeout {{ electd_timeout | default('5min') | quote }}
+          loop: "{{ electd_socket_paths }}"
+          changed_when: false
+
+        - name: Wait until the cluster can do without this host
+          ansible.builtin.command: electctl ok-to-stop --wait --timeout {{ electd_timeout | default('5min') | quote }}
+          check_mode: false
+          changed_when: false
+      rescue:
+        - name: Give up the turn
+          ansible.builtin.command: electctl unlock upgrade --socket {{ item | quote }}
+          loop: "{{ electd_socket_paths }}"
+          changed_when: false
+
+        - name: Stop the play
+          ansible.builtin.fail:
+            msg: "{{ inventory_hostname }} was not rebooted, because of the error above."
+
+    # From here on, a host that fails keeps the lock, so that no other host is upgraded or rebooted.
+    - name: Reboot
+      ansible.builtin.reboot:
+
+    - name: Wait until this host counts again and the job runs
+      ansible.builtin.command: electctl wait-ready --timeout {{ electd_timeout | default('5min') | quote }}
+      changed_when: false
+
+    - name: Read the status of its clusters
+      ansible.builtin.command: electctl status --json --socket {{ item | quote }}
+      loop: "{{ electd_socket_paths }}"
       register: electd_clusters
       check_mode: false
       changed_when: false
@@ -80,4 +112,9 @@
       loop: "{{ electd_trials.results | select('changed') }}"
       loop_control:
         label: "{{ item.item.item }}"
+      changed_when: false
+
+    - name: Let the next host go ahead
+      ansible.builtin.command: electctl unlock upgrade --socket {{ item | quote }}
+      loop: "{{ electd_socket_paths }}"
       changed_when: false

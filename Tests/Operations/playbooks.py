@@ -249,6 +249,21 @@ def reboots_all(site, ansible, third):
 
 
 @pytest.mark.case
+def reboots_nothing_during_an_upgrade(site, ansible):
+    db1, _, db3, *_ = site.machines
+    shell(db1, "electctl --all transfer --wait db1")
+    ansible.reboots.clear()
+    # db3 comes first, so it waits for the lock of db1, and must not take over its own.
+    for holder, failure in ((db1, '"rc": 124'), (db3, "failed_when_result")):
+        shell(holder, "electctl lock upgrade")
+        ansible.run("reboot.yml -e electd_timeout=3s", fails_with=failure)
+        locks = json.loads(shell(db1, "electctl status --json"))["locks"]
+        assert [lock["host"] for lock in locks] == [holder.name]
+        shell(holder, "electctl unlock upgrade")
+    assert ansible.reboots == []
+
+
+@pytest.mark.case
 def stops_at_a_host_that_breaks_a_job(site, ansible):
     db1, _, db3, _, db5 = site.machines
     shell(db1, "electctl --all transfer --wait db1")
@@ -258,6 +273,8 @@ def stops_at_a_host_that_breaks_a_job(site, ansible):
     with broken(db5, "shop", "exit 1"), site.watched("reboot with a broken instance", starts=1):
         ansible.run("reboot.yml", fails_with="the job does not work on db5")
     assert ansible.reboots == [db3, db5]
+    assert [lock["host"] for lock in status(db1)["locks"]] == ["db5"]
+    shell(db5, "electctl unlock upgrade && electctl --instance web unlock upgrade")
     assert site.server() is db3 and site.instance_server() is db1
 
 
