@@ -25,8 +25,12 @@ def published(host):
     return json.loads((host.runtime / "status.json").read_text())
 
 
-def is_electctl(pid):
-    return pid and pathlib.Path(f"/proc/{pid}/comm").read_text() == "electctl\n"
+def waits_for_electctl(shell):
+    """Whether the shell is asleep, and its child is electctl. Bash misses a SIGTERM just before it begins to wait."""
+    process = pathlib.Path(f"/proc/{shell}")
+    child = (process / f"task/{shell}/children").read_text().strip()
+    is_started = child and pathlib.Path(f"/proc/{child}/comm").read_text() == "electctl\n"
+    return is_started and "State:\tS" in (process / "status").read_text()
 
 
 @pytest.mark.case
@@ -97,8 +101,7 @@ def interrupted_loop_stops_its_work(send, number):
     """work that outlived the manual's loop would go on under the next leader"""
     with alone(election=LONG_LEASE) as host, script(host, work_loop()) as loop:
         loop.ends_with("start")
-        children = pathlib.Path(f"/proc/{loop.process.pid}/task/{loop.process.pid}/children")
-        eventually("the loop waits in --lost", lambda: is_electctl(children.read_text().strip()))
+        eventually("the loop waits in --lost", lambda: waits_for_electctl(loop.process.pid))
         send(loop.process.pid, number)
         loop.process.wait(PATIENCE)
         loop.ends_with("stop")
