@@ -259,6 +259,26 @@ def release_that_does_not_start(site):
     assert not site.is_ready(site.second, seconds=3) and site.moves == 0
 
 
+@situation(clients=["run", "Python"])
+def release_that_does_not_start_beside_finished_work(site):
+    programs = site.everywhere()
+    site.everywhere("other")[0].order("return")
+    site.stays(3)
+    for program in programs[1:]:
+        program.stop()
+    assert not site.is_ready(site.second, seconds=3) and site.is_ready(site.first)
+    assert "lacks a program" in does(site.first, "ok-to-stop", status=3)
+
+
+@situation(clients=["run"])
+def transfer_to_a_host_that_lost_it(site):
+    site.everywhere("other")
+    site.everywhere()[1].stop()
+    does(site.first, "transfer", "--to", site.second.name, "--force")
+    eventually("the alarm", lambda: "app has ended on the leader" in site.alarm)
+    assert not site.is_ready(site.second, seconds=2)
+
+
 @situation("same", "adds", "renames", "removes")
 def release(site, change):
     before = ["app", "other"] if change == "removes" else ["app"]
@@ -289,7 +309,8 @@ def killed_for_good(site, fate):
             site.start(program.host, "other")
     site.await_health()
     site.is_quiet()
-    assert site.is_ready(site.second)
+    # The leader expects its program back for a minute.
+    assert site.is_ready(site.second, seconds=60)
     if fate == "renamed":
         site.await_work("other")
 
@@ -425,7 +446,7 @@ def failback(site):
     does(site.first, "set", "preempt-after=1s")
     site.stays(3)
     program.stop()
-    site.stays(2)
+    site.stays(RESTART_LIMIT + 5)
     program.start()
     site.stays(3)
     site.start(site.second)
