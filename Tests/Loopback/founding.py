@@ -57,11 +57,29 @@ def first_host_loses_its_volume(leads: bool) -> None:
 
 @pytest.mark.case
 @pytest.mark.slow
-def all_listed_hosts_lose_their_volumes() -> None:
-    """the listed hosts could elect each other at once, but the later voters reach them first"""
-    with Cluster(PROGRAMS, loopback(5), election=LONG_LEASE) as cluster:
+def leader_fails_too() -> None:
+    """the last member calls the listed host, although that one does not lead"""
+    with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
+        first, *later = cluster.hosts
+        original = grow([first], later, voters=3)
+        hand_over(first, later[0])
+        cluster.agreed()
+        later[0].kill()
+        lose_volume(first)
+        init(first, [first])
+        first.start()
+        assert cluster_of(first) == original
+
+
+@pytest.mark.case
+@pytest.mark.slow
+@pytest.mark.parametrize(("size", "voters"), [(5, 5), (4, 3)], ids=["voters", "observer"])
+def all_listed_hosts_lose_their_volumes(size: int, voters: int) -> None:
+    """the listed hosts could elect each other at once, but the later members reach them first"""
+    with Cluster(PROGRAMS, loopback(size), election=LONG_LEASE) as cluster:
         listed = cluster.hosts[:3]
-        original = grow(listed, cluster.hosts[3:], voters=5)
+        original = grow(listed, cluster.hosts[3:], voters=voters)
+        cluster.agreed()
         for host in listed:
             lose_volume(host)
         for host in listed:

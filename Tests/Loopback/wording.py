@@ -8,7 +8,7 @@ import subprocess
 
 import pytest
 
-from harness.electctl import advised, alone, does, hears, on_terminal, started
+from harness.electctl import alone, does, hears, on_terminal, started
 from harness.hosts import LONG_LEASE, Cluster, bound_socket
 from harness.paths import PROGRAMS
 from harness.socket_calls import call, status
@@ -156,15 +156,11 @@ def a_label_must_be_utf8() -> None:
 
 
 @pytest.mark.case
-def a_far_too_short_heartbeat_is_mentioned() -> None:
-    """`set lease=` keeps a short heartbeat, and advises another only if the lease has more than fifty of them"""
+def longer_lease_keeps_the_heartbeat() -> None:
+    """nor is a longer one advised, because the members would then miss a host that has lost its disk too late"""
     with alone(election="Lease=10s\nHeartbeat=200ms") as host:
-        assert "heartbeat" not in does(host, "set", "lease=10s")
-        assert does(host, "set", "lease=30s", "--quiet") == ""
-        said = does(host, "set", "lease=20s")
-        assert "the heartbeat stays at 200ms" in said
-        does(host, *advised(said)[0].split())
-        assert "lease 20000 ms, heartbeat 2000 ms" in does(host, "timing")
+        assert "heartbeat" not in does(host, "set", "lease=30s")
+        assert "lease 30000 ms, heartbeat 200 ms" in does(host, "timing")
 
 
 @pytest.mark.case

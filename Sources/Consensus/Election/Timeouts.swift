@@ -32,8 +32,10 @@ extension Settings {
     var copyQuarantine: TimeSpan { max(lease * 2, .seconds(1)) }
 
     /// How long a founder listens before it helps to create a cluster (R10, founding). The members of a
-    /// living cluster miss a host after one heartbeat, and then call it twice a second.
-    package var listeningTime: TimeSpan { max(.milliseconds(1500), heartbeat + .milliseconds(500)) }
+    /// living cluster miss a host after at most two heartbeats, and then call it twice a second.
+    package var listeningTime: TimeSpan {
+        max(.milliseconds(1500), heartbeat * 2 + .milliseconds(500))
+    }
 
     /// How long a member that keeps going down must answer before it is marked as up again.
     var flappingBackoff: Backoff { Backoff(from: downAfter, to: downAfter * 32) }

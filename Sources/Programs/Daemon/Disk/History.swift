@@ -178,7 +178,7 @@ struct History: ~Copyable {
             // The reason for the new leader was probably in a decree that this host has missed.
             if newest.decree + 1 < decree.slot, !decree.state.cause.namesLeader {
                 entry.reason =
-                    "unknown: this host was away; see \(command: "electctl history") on another one"
+                    "unknown: this host has not seen that decree; see \(command: "electctl history") on another one"
             }
             leaderChange = entry
         }

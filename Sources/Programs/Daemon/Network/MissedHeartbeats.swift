@@ -5,7 +5,7 @@ import Linux
 import Paxos
 import Wire
 
-/// Tells a follower to send the leader a datagram after two missed heartbeats.
+/// Tells a follower to send the voters a datagram after two missed heartbeats.
 ///
 /// A stateful firewall or a NAT that has lost its state drops the heartbeats until a datagram goes
 /// in the opposite direction. The pre-vote would send one too, but only after the lease has expired
@@ -34,8 +34,8 @@ struct MissedHeartbeats {
 }
 
 extension Node {
-    /// Has the sessions call a member if it does not answer the heartbeat that has just been sent.
-    func expectAck(from node: NodeID, at now: Instant) {
+    /// Has the sessions call a member if it does not answer the message that has just been sent.
+    func expectAnswer(from node: NodeID, at now: Instant) {
         network.expect(node, at: now + replica.inspect { $0.usualRoundTrip(to: node) })
     }
 
@@ -54,25 +54,27 @@ extension Node {
         Timer("the missed heartbeats") { [unowned self] in
             missedHeartbeats.deadline
         } fire: { [unowned self] in
-            remindLeader(at: $0)
+            probeVoters(at: $0)
         }
     }
 
     /// Sends the leader a datagram to reopen the path through a firewall. A probe is used because
     /// every release understands it, and it has no effect on the election.
-    private func remindLeader(at now: Instant) {
+    ///
+    /// The other voters get one too, and are called unless they answer. Without the leader, nobody else
+    /// would notice for a whole lease that they have lost their disks (R10, founding).
+    private func probeVoters(at now: Instant) {
         let answer = replica.answer(at: now)
         let leader = missedHeartbeats.due(
             following: answer.standing == .follower ? answer.decree?.leader : nil,
             interval: clusterSettings.heartbeat,
             at: now
         )
-        if let leader {
-            network.send(
-                Probe(sentAt: now, requestsMeasurement: false).encoded,
-                to: leader,
-                at: now
-            )
+        guard let leader, let decree = answer.decree else { return }
+        let probe = Probe(sentAt: now, requestsMeasurement: false).encoded
+        for member in decree.state.members where member.role.votes && member.id != me {
+            network.send(probe, to: member.id, at: now)
+            if member.id != leader { expectAnswer(from: member.id, at: now) }
         }
     }
 }

@@ -48,7 +48,6 @@ struct SetCommand: ParsableCommand {
             try risk.confirm(riskOfVoters("Changing \(name)"))
         }
         var what = assignments.joined(separator: " ")
-        var remark: String?
         if case .set(var settings) = change, let lease = settings.values[.lease],
             settings.values[.heartbeat] == nil
         {
@@ -59,17 +58,11 @@ struct SetCommand: ParsableCommand {
                 settings.values[.heartbeat] = heartbeat
                 change = .set(settings)
                 what += " and, to fit it, heartbeat=\(Setting.heartbeat.text(heartbeat))"
-            } else if old.heartbeat < lease / 50 {
-                remark =
-                    "the heartbeat stays at \(exactText(milliseconds: old.heartbeat)), which is far "
-                    + "shorter than this lease needs; to send fewer packets, run "
-                    + "\(command: "electctl set heartbeat=\(Setting.heartbeat.text(heartbeat))")"
             }
         }
         // The change and the end of the job share the timeout.
         let daemon = options.daemon
         try options.make(change, force: risk.force, done: "set \(what)")
-        if let remark { notice(remark) }
         guard case .set(let settings) = change else { return }
         if settings.values[.drift] != nil, isOutputTerminal {
             standardError("electctl: drift= has no effect; electd always allows for 10%")
