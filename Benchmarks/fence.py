@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Measures what the SQL fence of electd(7) costs a leader that writes through many connections at once.
+"""Measures what the SQL fence of electd-recipes(7) costs a leader that writes through many connections at once.
 
   make bench NAME=fence
 

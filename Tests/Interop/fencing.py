@@ -239,7 +239,7 @@ def sql_fence_refuses_a_deposed_leader(database, cluster):
 
 
 @pytest.mark.case
-@pytest.mark.example("electd.7", "-- PostgreSQL")
+@pytest.mark.example("electd-recipes.7", "-- PostgreSQL")
 @pytest.mark.parametrize("kind", [PostgreSQL])
 @pytest.mark.parametrize(("failure", "moment"), [*FAILURES, ("cut", "copying")])
 def sql_fence_frees_the_successor_on_postgresql(database, cluster, network, failure, moment):
@@ -248,7 +248,7 @@ def sql_fence_frees_the_successor_on_postgresql(database, cluster, network, fail
 
 
 @pytest.mark.case
-@pytest.mark.example("electd.7", "; PgBouncer")
+@pytest.mark.example("electd-recipes.7", "; PgBouncer")
 @pytest.mark.parametrize("kind", [PgBouncer])
 @pytest.mark.parametrize(("failure", "moment"), [*FAILURES, ("cut", "copying")])
 def sql_fence_frees_the_successor_behind_pgbouncer(database, cluster, network, failure, moment):
@@ -257,7 +257,7 @@ def sql_fence_frees_the_successor_behind_pgbouncer(database, cluster, network, f
 
 
 @pytest.mark.case
-@pytest.mark.example("electd.7", "-- MariaDB")
+@pytest.mark.example("electd-recipes.7", "-- MariaDB")
 @pytest.mark.parametrize("kind", [MariaDB])
 @pytest.mark.parametrize(("failure", "moment"), FAILURES)
 def sql_fence_frees_the_successor_on_mariadb(database, cluster, network, failure, moment):
@@ -372,7 +372,7 @@ def sql_fence_ends_a_refused_transaction(database):
     new = database.connect()
     assert new.write(8, "first")
     old = database.connect()
-    old.run(re.search(r"`(SET idle_readonly_.*?)`", pages.read("electd.7"))[1])
+    old.run(re.search(r"`(SET idle_readonly_.*?)`", pages.read("electd-recipes.7"))[1])
     old.begin()
     assert not old.passes(7)
     with frozen(old.process):

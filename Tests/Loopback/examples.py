@@ -350,12 +350,12 @@ def compiles(*words):
 
 
 @pytest.mark.case
-@pytest.mark.example("electd.7", "CREATE TABLE fence", "BEGIN;")
+@pytest.mark.example("electd-recipes.7", "CREATE TABLE fence", "BEGIN;")
 def fence_in_a_database():
     """the database accepts newer epochs and rejects older ones; Interop/fencing.py has the servers and the failures"""
     database = sqlite3.connect(":memory:")
-    database.executescript(text("electd.7", "CREATE TABLE fence"))
-    update = text("electd.7", "BEGIN;").split(";")[1].strip()
+    database.executescript(text("electd-recipes.7", "CREATE TABLE fence"))
+    update = text("electd-recipes.7", "BEGIN;").split(";")[1].strip()
     rows = [database.execute(update, {"epoch": epoch}).rowcount for epoch in (7, 8, 7, 8)]
     assert rows == [1, 1, 0, 1], f"epochs 7, 8, 7, 8 change {rows} rows"
 

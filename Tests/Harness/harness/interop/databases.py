@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""PostgreSQL, MariaDB and SQLite with the fence of electd(7). Each statement of the fence is taken from that page."""
+"""PostgreSQL, MariaDB and SQLite with the fence of electd-recipes(7), whose statements are taken from that page."""
 
 import contextlib
 import json
@@ -27,8 +27,8 @@ class DatabaseError(Exception):
 
 
 def printed(beginning):
-    """The statements of an example in electd(7), without its comments."""
-    lines = pages.example("electd.7", beginning).splitlines()
+    """The statements of an example in electd-recipes(7), without its comments."""
+    lines = pages.example("electd-recipes.7", beginning).splitlines()
     code = "\n".join(line for line in lines if not line.startswith("--"))
     return [statement.strip() for statement in code.split(";") if statement.strip()]
 
@@ -226,7 +226,7 @@ class PgBouncer(PostgreSQL):
             f"default_pool_size = {self.SERVER_CONNECTIONS}",
             # The pooler keeps replacing its connections, which would lose any setting that a client had made.
             "server_lifetime = 0",
-            pages.example("electd.7", "; PgBouncer"),
+            pages.example("electd-recipes.7", "; PgBouncer"),
         ]
         (self.directory / "pgbouncer.ini").write_text("\n".join(lines) + "\n")
         self._serve(SERVERS / "usr/sbin/pgbouncer", self.directory / "pgbouncer.ini", ready="process up")
