@@ -9,6 +9,8 @@ public import ElectTypes
 /// An unsafe value is an error and never replaced by a safe one, because then the file would no
 /// longer say what the cluster does.
 public struct Configuration: Hashable, Sendable {
+    package static let defaultLease = TimeSpan.seconds(2)
+
     public var clusterName = ""
     public var clusterKeyPath: String
     public var join: [Endpoint] = []
@@ -24,7 +26,7 @@ public struct Configuration: Hashable, Sendable {
     /// In the order of the file, each key once.
     public var labels: [Labels.Pair] = []
     /// 20 ms to 60 s.
-    public var lease = TimeSpan.seconds(2)
+    public var lease: TimeSpan = Configuration.defaultLease
     /// The interval between heartbeats, from 1 ms to a third of the lease; by default a tenth.
     public var heartbeat = TimeSpan.milliseconds(200)
     public var admission = Admission.open

@@ -32,7 +32,7 @@ package struct ClusterShape: Sendable {
         self.syncTime = syncTime
         self.lossPPM = lossPPM
         self.lease = lease
-        heartbeat = .milliseconds(lease.millisecondsUp / Int64(Plan.heartbeatsPerLease))
+        heartbeat = Setting.defaultHeartbeat(forLease: lease)
     }
 
     /// What `electctl timing` would promise for this cluster.

@@ -33,9 +33,9 @@ struct ShapeCommand: ParsableCommand {
     var loss = 0
 
     @Option(help: "The lease that is set.", transform: parseSpan)
-    var lease = TimeSpan.milliseconds(500)
+    var lease: TimeSpan = Configuration.defaultLease
 
-    @Option(help: "The heartbeat that is set. Default: a fifth of the lease.", transform: parseSpan)
+    @Option(help: "The heartbeat that is set. Default: a tenth of the lease.", transform: parseSpan)
     var heartbeat: TimeSpan?
 
     @Option(
