@@ -42,12 +42,17 @@ extension Node {
     /// Has the sessions call the leader if this message from it turns out to be the last one.
     func expectHeartbeat(ifLeader node: NodeID, at now: Instant) {
         guard publisher.published.standing == .follower, let decree = publisher.published.decree,
-            decree.leader == node
+            decree.leader == node, callsMissingVoters(under: decree)
         else { return }
-        // Observers leave that to the other voters, because hundreds of handshakes would delay a
-        // leader that has only stalled.
-        guard decree.quorum.contains(me) || decree.quorum.isAlone(node) else { return }
         network.expect(node, at: now + clusterSettings.heartbeat)
+    }
+
+    /// Of the observers, only the first three call a missing voter, because hundreds of handshakes would
+    /// delay one that has only stalled.
+    private func callsMissingVoters(under decree: Decree) -> Bool {
+        if decree.quorum.contains(me) { return true }
+        let observers = decree.state.members.lazy.filter { !$0.role.votes }
+        return observers.prefix(3).map(\.id).contains(me)
     }
 
     var reminderTimer: Timer {
@@ -72,9 +77,12 @@ extension Node {
         )
         guard let leader, let decree = answer.decree else { return }
         let probe = Probe(sentAt: now, requestsMeasurement: false).encoded
-        for member in decree.state.members where member.role.votes && member.id != me {
-            network.send(probe, to: member.id, at: now)
-            if member.id != leader { expectAnswer(from: member.id, at: now) }
+        network.send(probe, to: leader, at: now)
+        guard callsMissingVoters(under: decree) else { return }
+        for voter in decree.state.members
+        where voter.role.votes && ![me, leader].contains(voter.id) {
+            network.send(probe, to: voter.id, at: now)
+            expectAnswer(from: voter.id, at: now)
         }
     }
 }
