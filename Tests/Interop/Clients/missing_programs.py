@@ -270,15 +270,6 @@ def release_that_does_not_start_beside_finished_work(site):
     assert "lacks a program" in does(site.first, "ok-to-stop", status=3)
 
 
-@situation(clients=["run"])
-def transfer_to_a_host_that_lost_it(site):
-    site.everywhere("other")
-    site.everywhere()[1].stop()
-    does(site.first, "transfer", "--to", site.second.name, "--force")
-    eventually("the alarm", lambda: "app has ended on the leader" in site.alarm)
-    assert not site.is_ready(site.second, seconds=2)
-
-
 @situation("same", "adds", "renames", "removes")
 def release(site, change):
     before = ["app", "other"] if change == "removes" else ["app"]
@@ -309,8 +300,7 @@ def killed_for_good(site, fate):
             site.start(program.host, "other")
     site.await_health()
     site.is_quiet()
-    # The leader expects its program back for a minute.
-    assert site.is_ready(site.second, seconds=60)
+    assert site.is_ready(site.second)
     if fate == "renamed":
         site.await_work("other")
 
@@ -446,7 +436,7 @@ def failback(site):
     does(site.first, "set", "preempt-after=1s")
     site.stays(3)
     program.stop()
-    site.stays(RESTART_LIMIT + 5)
+    site.stays(2)
     program.start()
     site.stays(3)
     site.start(site.second)

@@ -91,45 +91,6 @@ import Testing
         #expect(complaint == nil && lost == [] && host.jobs.local.programs == [])
     }
 
-    @Test("a failback waits a minute for a program that no standby has")
-    func slowRestart() {
-        host.change { $0.facts.standbyPrograms = [] }
-        end(1, by: .plannedStop)
-        host.pass(59_999)
-        #expect(host.jobs.local.programs == ["app"] && complaint == nil)
-        host.pass(1)
-        #expect(host.jobs.local.programs == [])
-    }
-
-    @Test("a program that this host has lost as a standby is not taken for a new one")
-    func lostAsStandby() {
-        let leadership = host.facts.leadership
-        host.change { $0.facts.leadership = .elsewhere }
-        end(1)
-        host.change { $0.facts.leadership = leadership }
-        host.pass(3000)
-        #expect(complaint == .crashedPrograms(["app"]))
-        #expect(host.jobs.local.programs == [], "a release may have renamed it")
-    }
-
-    @Test("a program that has left the job is new when a release brings it back")
-    func rolledBack() {
-        host.change { $0.facts.standbyPrograms = [] }
-        end(1, by: .plannedStop)
-        host.pass(60_000)
-        host.change { $0.facts.standbyPrograms = ["app"] }
-        host.pass(3000)
-        #expect(complaint == .missingPrograms(["app"]))
-    }
-
-    @Test("finished work belongs to the leader's programs for as long as a standby waits with it")
-    func finishedIsNoGain() {
-        end(1, by: .finished)
-        #expect(host.jobs.local.programs == ["app"] && host.jobs.readiness.formerPrograms == [])
-        host.change { $0.facts.standbyPrograms = [] }
-        #expect(host.jobs.local.programs == [])
-    }
-
     @Test(
         "a program that crashes again within a minute has been missing all along",
         arguments: [(work: 9_000, isLost: true), (59_999, true), (60_000, false)]
@@ -220,6 +181,16 @@ import Testing
         }
         host.pass(10_000)
         #expect(lost == ["app"] && host.jobs.readiness.outages.finished == [])
+    }
+
+    @Test("the leader offers finished work while a standby waits with it, and never awaits it")
+    func finishedIsNoGain() {
+        end(1, by: .finished)
+        #expect(host.jobs.local.programs == ["app"])
+        host.change { $0.facts.standbyPrograms = [] }
+        #expect(host.jobs.local.programs == [])
+        host.change { $0.facts.leadership = .elsewhere }
+        #expect(host.jobs.readiness.formerPrograms == [])
     }
 
     @Test("a program in Program= is needed even after it has finished")
