@@ -19,10 +19,10 @@ struct RecoveryWatch: Hashable, Sendable {
     /// `electctl recover` elsewhere. A process that has just started must assume the same.
     private var longOutageAt = Instant.zero
     /// Until when this host delays its ballot, in case a voter that it has not heard was recovered.
-    private(set) var waitUntil = Instant.zero
+    private var waitUntil = Instant.zero
     /// The survivor that this host has met, while it is undecided whether to halt or to continue.
-    private(set) var survivor: NodeID?
-    private(set) var metAt = Instant.zero
+    private var survivor: NodeID?
+    private var metAt = Instant.zero
     private var haltsFrom = Instant.zero
     /// Whether this host neither votes nor becomes a candidate while it decides whether to halt. A
     /// host that recently had a leader keeps doing both, because an ordinary election may be under
@@ -33,38 +33,35 @@ struct RecoveryWatch: Hashable, Sendable {
     private(set) var outlived: [NodeID]
     /// Until when leases are not taken as evidence of a live leader. After this host was frozen,
     /// the heartbeats that it reads may be old.
-    private(set) var distrustsUntil = Instant.zero
+    private var distrustsUntil = Instant.zero
     /// The highest generation that a voter has named from another cluster; 0 if none has.
     private(set) var otherGeneration: UInt32 = 0
     /// When this process started, if its cluster was created by `electctl recover`.
     private var recoveredClusterStartedAt: Instant?
 
-    init(outlived: [NodeID] = []) { self.outlived = outlived }
+    init() { outlived = [] }
 
-    mutating func startedInRecoveredCluster(at now: Instant) { recoveredClusterStartedAt = now }
+    /// - Parameter isRecovered: Whether this host's cluster was created by `electctl recover`.
+    init(outlived: [NodeID], isRecovered: Bool, at now: Instant) {
+        self.outlived = outlived
+        recoveredClusterStartedAt = isRecovered ? now : nil
+    }
 
     /// How long this process has been running in a recovered cluster, as sent in `Hello.timeSinceRecovery`.
     func timeInRecoveredCluster(at now: Instant) -> TimeSpan {
         recoveredClusterStartedAt.map { now - $0 } ?? .zero
     }
 
-    /// When this host gives way to the survivor and halts, unless it hears a leader first.
-    var deadline: Instant { survivor == nil ? .never : max(haltsFrom, longOutageAt) }
-
-    func isInLongOutage(at now: Instant) -> Bool { longOutageAt <= now }
+    // Outages.
 
     /// The shortest outage after which an operator could plausibly have run `electctl recover`.
-    static let quickestRecovery = TimeSpan.milliseconds(10_000)
+    private static let quickestRecovery = TimeSpan.milliseconds(10_000)
 
     /// How long an outage must last before a recovery is plausible. An ordinary election takes
     /// less.
     static func longOutage(lease: TimeSpan) -> TimeSpan { max(lease * 5, quickestRecovery) }
 
-    /// This host has been frozen. It may have missed a whole outage, and a recovery.
-    mutating func resumedAfterFreeze(distrustingUntil end: Instant, at now: Instant) {
-        longOutageAt = min(longOutageAt, now)
-        distrustsUntil = max(distrustsUntil, end)
-    }
+    func isInLongOutage(at now: Instant) -> Bool { longOutageAt <= now }
 
     mutating func recordLiveLeader(until end: Instant, lease: TimeSpan, at now: Instant) {
         guard distrustsUntil <= now else { return }
@@ -72,6 +69,8 @@ struct RecoveryWatch: Hashable, Sendable {
         waitUntil = .zero
         if let survivor { outlive(survivor) }
     }
+
+    // Giving a survivor time to reach this host.
 
     /// Starts the wait that gives a possible survivor time to reach this host before an election. A
     /// second is enough for two handshakes with a host that was silent. The wait is also shorter
@@ -81,14 +80,59 @@ struct RecoveryWatch: Hashable, Sendable {
         waitUntil = now + min(lease * 3 / 4, .milliseconds(1000))
     }
 
-    mutating func heard(generation: UInt32) { otherGeneration = max(otherGeneration, generation) }
+    /// The earliest time for a ballot, given that a silent voter may be a survivor. There is no
+    /// wait if all voters are heard, except after a freeze, when their messages may be old.
+    func earliestBallot(at now: Instant, hearsAllVoters: () -> Bool) -> Instant {
+        if distrustsUntil > now { return distrustsUntil }
+        return waitUntil > now && !hearsAllVoters() ? waitUntil : .zero
+    }
 
-    mutating func recordSurvivor(_ node: NodeID, lease: TimeSpan, at now: Instant) {
-        guard survivor == nil, !outlived.contains(node) else { return }
-        survivor = node
-        metAt = now
-        abstains = isInLongOutage(at: now)
-        haltsFrom = max(now, distrustsUntil) + max(lease * 2, .milliseconds(1000))
+    // Meeting a survivor.
+
+    /// Records that a voter has named another cluster, and returns whether this host must give up
+    /// its ballots and its lease because of that.
+    ///
+    /// - Parameters:
+    ///   - state: The state of this host's own cluster.
+    ///   - lastSeen: When the voter last belonged to this cluster; nil if that says nothing about
+    ///     this host's clock.
+    mutating func heardInOtherCluster(
+        _ body: Message.Body,
+        from voter: NodeID,
+        lastSeen: Instant?,
+        state: ClusterState,
+        at now: Instant
+    ) -> Bool {
+        let lease = state.settings.lease
+        let isNew = survivor == nil && !outlived.contains(voter)
+        // A recovered cluster gives way only to a later generation, because a voter restored from
+        // an old disk image also names another cluster. A cluster that was never recovered has no
+        // predecessor, so it skips this check, and thus also recognizes releases that send no
+        // generation.
+        if case .hello(let hello) = body {
+            if state.isRecovered, hello.generation <= state.generation { return false }
+            otherGeneration = max(otherGeneration, hello.generation)
+            if isNew, let lastSeen { checkClock(by: hello, since: lastSeen, lease: lease, at: now) }
+        } else if state.isRecovered || !isInLongOutage(at: now) {
+            // Wait for a Hello, because only that tells the node's generation and how long ago it
+            // started in the recovered cluster.
+            return false
+        }
+        if isNew {
+            survivor = voter
+            metAt = now
+            abstains = isInLongOutage(at: now)
+            haltsFrom = max(now, distrustsUntil) + max(lease * 2, .milliseconds(1000))
+        }
+        return abstains
+    }
+
+    /// Records that the node has sent a message as part of this cluster. If this host took it for a
+    /// survivor after a freeze, then only a copy of its disk was recovered, and this host may
+    /// continue. The first lease after meeting the survivor does not count, because messages from
+    /// before the freeze may still be queued.
+    mutating func heardInOwnCluster(_ node: NodeID, lease: TimeSpan, at now: Instant) {
+        if survivor == node, now < distrustsUntil, now - metAt > lease { outlive(node) }
     }
 
     mutating func outlive(_ node: NodeID) {
@@ -98,5 +142,45 @@ struct RecoveryWatch: Hashable, Sendable {
             abstains = false
             distrustsUntil = .zero
         }
+    }
+
+    /// When this host gives way to the survivor and halts, unless it hears a leader first.
+    var deadline: Instant { survivor == nil ? .never : max(haltsFrom, longOutageAt) }
+
+    /// The survivor to which this host must give way now.
+    func prevailingSurvivor(at now: Instant) -> NodeID? { deadline <= now ? survivor : nil }
+
+    // Noticing that this host was frozen. It may have missed a whole outage, and a recovery.
+
+    /// Detects that the process was frozen while its clock kept running, from a step that comes
+    /// long after it was due. For the next 2.5 s, heartbeats are no evidence of a live leader.
+    /// That is enough to drain old messages from the socket and to find a survivor, which takes a
+    /// second to suspect the old session, and then a handshake.
+    mutating func steppedLate(due: Instant, at now: Instant) {
+        // While heartbeats are still distrusted, even a short stall restarts the wait, because old
+        // messages may remain in the socket.
+        let limit = due < distrustsUntil ? .milliseconds(1000) : Self.quickestRecovery
+        if now - due >= limit { resumedAfterFreeze(distrustingFor: .milliseconds(2500), at: now) }
+    }
+
+    /// Detects a freeze during which this host's clock stood still, as in a paused virtual machine.
+    /// The sign is that the survivor has run in its new cluster for longer than this host thinks it
+    /// has been away. The comparison allows 25% for clock rates, and one lease for delayed
+    /// messages. Heartbeats are then distrusted for long enough that the other frozen hosts meet
+    /// the survivor too.
+    private mutating func checkClock(
+        by hello: Hello,
+        since lastSeen: Instant,
+        lease: TimeSpan,
+        at now: Instant
+    ) {
+        guard !isInLongOutage(at: now), hello.timeSinceRecovery > (now - lastSeen) * 5 / 4 + lease
+        else { return }
+        resumedAfterFreeze(distrustingFor: Self.longOutage(lease: lease), at: now)
+    }
+
+    private mutating func resumedAfterFreeze(distrustingFor span: TimeSpan, at now: Instant) {
+        longOutageAt = min(longOutageAt, now)
+        distrustsUntil = max(distrustsUntil, now + span)
     }
 }
