@@ -22,7 +22,40 @@ import Testing
         return Decree(state, digest: ToyDigest.self)
     }
 
-    private mutating func add(_ number: UInt64) -> Bool { queue.add(order(number), until: .never) }
+    /// Offers a command to a leader, and returns its immediate reply.
+    private mutating func receive(_ ask: Ask) -> Outcome? {
+        let queued = QueuedCommand(ask: ask, from: ThreeVoters.n1)
+        return queue.receive(
+            queued,
+            isStale: false,
+            service: .open,
+            log: CommandLog(),
+            until: .never
+        )
+    }
+
+    private mutating func add(_ number: UInt64) -> Bool { receive(order(number).ask) == nil }
+
+    private mutating func remember(_ number: Int, at time: Int) {
+        queue.remember(
+            .refused("no"),
+            of: RequestID(UInt64(number)),
+            log: CommandLog(),
+            at: at(time)
+        )
+    }
+
+    private func hasForgotten(since time: Int) -> Bool {
+        queue.hasForgottenVerdict(since: Ticket(ballot: .zero, sentAt: at(time)))
+    }
+
+    /// Tries to refuse a command that an earlier ballot may have proposed.
+    private mutating func refuseDoubtful() -> Outcome {
+        var ask = order(1).ask
+        let ticket = Ticket(ballot: .zero, sentAt: .zero)
+        ask.attempt = Attempt(ticket: ticket, since: 0, mayBeProposed: true)
+        return queue.refuse(QueuedCommand(ask: ask, from: ThreeVoters.n1), .refused("no"))
+    }
 
     /// Begins the next command.
     private mutating func begin() throws -> QueuedCommand {
@@ -39,9 +72,8 @@ import Testing
             ask.attempt = Attempt(ticket: Ticket(ballot: .zero, sentAt: at(time)), since: 0)
             return ask
         }
-        _ = queue.add(QueuedCommand(ask: asks[0], from: ThreeVoters.n1), until: .never)
-        let areKnown = asks.map { queue.update($0) }
-        #expect(areKnown == [true, true, true] && queue.waiting.map(\.ask) == [asks[1]])
+        let replies = asks.map { receive($0) }
+        #expect(replies == [nil, nil, nil] && queue.waiting.map(\.ask) == [asks[1]])
     }
 
     @Test("one command is proposed at a time, and waits again if another value was chosen")
@@ -71,53 +103,60 @@ import Testing
     @Test("a copy of a command is known while the command waits or is proposed")
     mutating func copies() throws {
         _ = add(1)
-        var known = [queue.update(order(1).ask)]
+        _ = add(1)
+        #expect(queue.waiting.count == 1)
         _ = try begin()
-        known.append(queue.update(order(1).ask))
+        _ = add(1)
+        #expect(queue.waiting.isEmpty)
         _ = queue.settle(by: decree(1))
-        known.append(queue.update(order(1).ask))
-        #expect(known == [true, true, false])
+        _ = add(1)
+        #expect(queue.waiting.count == 1)
     }
 
     @Test("the queue remembers 64 verdicts, and the time of the last one that it has forgotten")
     mutating func verdicts() {
-        for number in 1...64 {
-            queue.remember(.refused("no"), of: RequestID(UInt64(number)), at: at(number))
-        }
-        #expect(queue.verdict(on: RequestID(1)) == .refused("no") && queue.forgottenUntil == nil)
-        queue.remember(.refused("no"), of: RequestID(65), at: at(65))
-        #expect(queue.verdict(on: RequestID(1)) == nil && queue.forgottenUntil == at(1))
+        for number in 1...64 { remember(number, at: number) }
+        let remembered = receive(order(1).ask)
+        #expect(remembered == .refused("no") && !hasForgotten(since: 0))
+        remember(65, at: 65)
+        let forgotten = receive(order(1).ask)
+        #expect(forgotten == nil && hasForgotten(since: 1) && !hasForgotten(since: 2))
     }
 
     @Test("a command that is being proposed gets a newer ticket, and hides no other command")
     mutating func ticketWhileProposed() throws {
         var ask = order(1).ask
         ask.attempt = Attempt(ticket: Ticket(ballot: .zero, sentAt: at(1)), since: 0)
-        _ = queue.add(QueuedCommand(ask: ask, from: ThreeVoters.n1), until: .never)
+        _ = receive(ask)
         _ = try begin()
         _ = add(2)
         ask.attempt?.ticket.sentAt = at(2)
-        let areKnown = [queue.update(ask), queue.update(order(3).ask)]
-        #expect(areKnown == [true, false] && queue.proposed?.ask == ask)
+        _ = receive(ask)
+        _ = add(3)
+        #expect(queue.proposed?.ask == ask && queue.waiting.map(\.id.number) == [2, 3])
     }
 
     @Test("only a decree of its own rules out earlier proposals, until the ballots are given up")
     mutating func earlierProposals() {
-        queue.needsDecree = true
-        queue.proposesPendingValue = true
+        var replies = [refuseDoubtful()]
+        queue.willPropose(pendingValue: true)
         _ = queue.settle(by: decree(nil))
-        #expect(!queue.hasChosen && queue.needsDecree)
-        queue.proposesPendingValue = false
+        #expect(queue.needsDecree)
+        replies.append(refuseDoubtful())
+        queue.willPropose(pendingValue: false)
         _ = queue.settle(by: decree(nil))
-        #expect(queue.hasChosen && !queue.needsDecree)
-        queue.needsDecree = true
+        replies.append(refuseDoubtful())
+        #expect(!queue.needsDecree)
         _ = queue.removeAll()
-        #expect(!queue.hasChosen && !queue.needsDecree)
+        replies.append(refuseDoubtful())
+        #expect(replies == [.noLeader, .noLeader, .refused("no"), .noLeader])
+        _ = queue.removeAll()
+        #expect(!queue.needsDecree)
     }
 
     @Test("answering the same command again evicts no other answer")
     mutating func repeatedAnswer() {
-        for time in 1...65 { queue.remember(.refused("no"), of: RequestID(1), at: at(time)) }
-        #expect(queue.forgottenUntil == nil)
+        for time in 1...65 { remember(1, at: time) }
+        #expect(!hasForgotten(since: 0))
     }
 }

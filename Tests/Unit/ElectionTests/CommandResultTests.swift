@@ -264,7 +264,7 @@ import Testing
         let limit = Instant.zero + .seconds(1)
         commands.finish(by: limit)
         #expect(commands.deadline == .never)
-        commands.delaysExit = true
+        commands.delayExit(until: limit)
         #expect(commands.deadline == limit)
     }
 

@@ -21,11 +21,20 @@ struct QueuedCommand: Hashable, Sendable {
     var id: RequestID { ask.id }
 }
 
-/// The commands that a leader carries out, one after another.
+/// The commands that a leader carries out, one after another, and its part in making each take
+/// effect at most once (R26, commands). `PendingCommands` is the other side.
 ///
 ///     ask ─▶ waiting ─▶ proposed ─▶ decree ─▶ answer
 ///               └── refused, or already in force ───┘
 struct CommandQueue: Hashable, Sendable {
+    /// Whether this host can carry out a command now.
+    enum Service {
+        case open
+        /// A restarted leader has its lease before it has a ballot.
+        case awaitingBallot
+        case notLeading
+    }
+
     /// The result of a command that was refused or changed nothing. No decree records such a
     /// result, so the leader keeps it in order to give the same answer to a duplicate.
     private struct Verdict: Hashable, Sendable {
@@ -40,22 +49,55 @@ struct CommandQueue: Hashable, Sendable {
     /// The time of the newest verdict that was evicted from `verdicts`. A command whose ticket is
     /// not newer than this is turned away, because it may be a delayed duplicate of a command whose
     /// verdict is forgotten.
-    private(set) var forgottenUntil: Instant?
+    private var forgottenUntil: Instant?
     /// Whether this host has got a decree of its own chosen since it last gave up its ballots.
     /// Until then, a proposal of an earlier ballot may still be chosen in the open slot.
-    private(set) var hasChosen = false
+    private var hasChosen = false
     /// Whether the current proposal only repeats a value from an earlier ballot (R13, proposing).
     /// Getting it chosen does not set `hasChosen`, because the earlier ballot may also have
     /// proposed a value for the following slot.
-    var proposesPendingValue = false
+    private(set) var proposesPendingValue = false
     /// Whether a command cannot be refused until `hasChosen` is true. The leader then proposes a
     /// decree even if it has nothing to change.
-    var needsDecree = false
+    private(set) var needsDecree = false
 
     static let waitingLimit = 16
     static let verdictsLimit = 64
 
-    mutating func add(_ queued: QueuedCommand, until end: Instant) -> Bool {
+    var isEmpty: Bool { waiting.isEmpty && proposed == nil }
+
+    // Taking a command.
+
+    /// Queues a command, unless it may be a duplicate. Returns the reply, if one is due at once.
+    ///
+    /// A duplicate gets the earlier result. If this host cannot tell whether the command is a
+    /// duplicate, it replies `noLeader`, and the asker tries again.
+    ///
+    /// - Parameter isStale: Whether this host may have refused the command, and lost that verdict.
+    mutating func receive(
+        _ queued: QueuedCommand,
+        isStale: Bool,
+        service: Service,
+        log: CommandLog,
+        until end: Instant
+    ) -> Outcome? {
+        if update(queued.ask) { return nil }
+        if let slot = log.slot(of: queued.id) { return .done(slot: slot) }
+        // Stay silent, and handle a later retransmission.
+        if service == .awaitingBallot { return nil }
+        let isCleared = queued.ask.attempt.map { log.isComplete(after: $0.since) } ?? true
+        guard service == .open, isCleared else { return .noLeader }
+        if let verdict = verdicts.last(where: { $0.id == queued.id }) { return verdict.outcome }
+        guard !isStale else { return .noLeader }
+        return add(queued, until: end) ? nil : refuse(queued, .postponed(Refused.fullQueue))
+    }
+
+    /// Whether a verdict was evicted that may have been given after this ticket's heartbeat.
+    func hasForgottenVerdict(since ticket: Ticket) -> Bool {
+        forgottenUntil.map { ticket.sentAt <= $0 } ?? false
+    }
+
+    private mutating func add(_ queued: QueuedCommand, until end: Instant) -> Bool {
         // Changes of labels have a limit of their own, so that repeated transfers cannot keep them out.
         let isLabelChange = queued.ask.command.changesOnlyLabels
         let count = waiting.count { $0.ask.command.changesOnlyLabels == isLabelChange }
@@ -67,7 +109,7 @@ struct CommandQueue: Hashable, Sendable {
 
     /// Returns whether the command is already queued or being proposed. If so, the newer of the two
     /// tickets is kept, because the asker ignores answers to older ones.
-    mutating func update(_ ask: Ask) -> Bool {
+    private mutating func update(_ ask: Ask) -> Bool {
         func update(_ queued: inout QueuedCommand) {
             guard let new = ask.attempt, let old = queued.ask.attempt, new.ticket > old.ticket
             else {
@@ -85,13 +127,28 @@ struct CommandQueue: Hashable, Sendable {
         return true
     }
 
-    func verdict(on id: RequestID) -> Outcome? { verdicts.last { $0.id == id }?.outcome }
+    // Answering without a decree.
 
-    mutating func remember(_ outcome: Outcome, of id: RequestID, at now: Instant) {
+    /// Returns the reply with which to refuse a command.
+    ///
+    /// A refusal guarantees that the command will never take effect. If an earlier ballot may have
+    /// proposed the command, that guarantee needs another decree to be chosen in that slot first.
+    /// Until then the reply is `noLeader`, so that the asker tries again.
+    mutating func refuse(_ queued: QueuedCommand, _ refusal: Outcome) -> Outcome {
+        guard queued.ask.attempt?.mayBeProposed ?? false, !hasChosen else { return refusal }
+        needsDecree = true
+        return .noLeader
+    }
+
+    /// Keeps a final reply for duplicates of the command, unless the log has it.
+    mutating func remember(_ outcome: Outcome, of id: RequestID, log: CommandLog, at now: Instant) {
+        guard outcome != .noLeader, log.slot(of: id) == nil else { return }
         verdicts.removeAll { $0.id == id }
         verdicts.append(Verdict(id: id, outcome: outcome, time: now))
         if verdicts.count > Self.verdictsLimit { forgottenUntil = verdicts.removeFirst().time }
     }
+
+    // Proposing.
 
     /// Takes the command whose turn it is, which is normally the oldest one.
     ///
@@ -128,6 +185,9 @@ struct CommandQueue: Hashable, Sendable {
         waiting[0].deadline = deadline
     }
 
+    /// Called whenever the leader looks for its next proposal.
+    mutating func willPropose(pendingValue: Bool) { proposesPendingValue = pendingValue }
+
     mutating func begin(_ queued: QueuedCommand) { proposed = queued }
 
     /// Called when this host has got a decree chosen. Returns the command that was being proposed,
@@ -144,6 +204,8 @@ struct CommandQueue: Hashable, Sendable {
         putBack(queued)
         return nil
     }
+
+    // Hand-overs, and the end of the leadership.
 
     /// Sets the deadline of the transfer with which a stopping leader hands over.
     mutating func setStopDeadline(until end: Instant) {

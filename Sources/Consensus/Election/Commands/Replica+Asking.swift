@@ -3,46 +3,30 @@
 import ElectTypes
 import Paxos
 
-// The asking side of commands (R26, commands). The host on which a command was given tracks it
-// until it has a result, even if the leader changes or restarts meanwhile. Commands that are given
-// on the leader take the same path.
+// Sends the commands of `PendingCommands` to the leader, and reports their results.
 
 extension Replica {
     /// Whether this host has asked for its own removal. Such a host never joins again by itself, so
     /// the daemon must save this across restarts.
-    public var hasAskedToLeave: Bool {
-        commands.mayHaveRemovedSelf || commands.all.contains(where: \.isLeave)
-    }
+    public var hasAskedToLeave: Bool { commands.hasAskedToLeave }
 
     mutating func open(_ ask: Ask, members: [MemberEntry]? = nil, retriesIfPostponed: Bool = false)
     {
         if let objection = ask.command.objection {
             return emit(.answered(ask.id, .refused(objection)))
         }
-        guard !isHalted, commands.acceptsNew else { return emit(.answered(ask.id, .noLeader)) }
-        commands.all.append(
-            PendingCommand(
-                ask,
-                members: members,
-                retriesIfPostponed: retriesIfPostponed,
-                in: learner.slot
-            )
+        let command = PendingCommand(
+            ask,
+            members: members,
+            retriesIfPostponed: retriesIfPostponed,
+            in: learner.slot
         )
-    }
-
-    /// Ends a command whose caller has stopped waiting, and reports its outcome so far. It is not
-    /// sent again, because it could then take effect after that caller's next command.
-    mutating func abandon(_ id: RequestID) {
-        if let index = commands.all.firstIndex(where: { $0.id == id }) { close(index) }
+        guard !isHalted, commands.open(command) else { return emit(.answered(ask.id, .noLeader)) }
     }
 
     /// Whether a process that stops should still wait for the results of its commands.
     func hasPendingResults(at now: Instant) -> Bool {
         now < commands.end && (!commands.isEmpty || outgoing.holdsAnswer)
-    }
-
-    mutating func closeAllCommands() {
-        while !commands.isEmpty { close(0) }
     }
 
     // Sending.
@@ -52,60 +36,36 @@ extension Replica {
         // This runs at every step, and usually no command is open.
         guard !commands.isEmpty else { return }
         if commands.end <= now { closeAllCommands() }
-        for id in commands.all.map(\.id) {
-            guard let index = commands.all.firstIndex(where: { $0.id == id }) else { continue }
-            commands.all[index].endBackOffIfDue(at: now)
-            do throws(Refused) {
-                try advanceCommand(index, at: now)
-            } catch {
-                close(
-                    index,
-                    commands.all[index].transmission == nil ? .refused(error.reason) : .unknown
-                )
+        for command in commands.all {
+            switch nextAction(for: command, at: now) {
+            case .wait: break
+            case .close(let outcome): close(command.id, outcome)
+            case .send(let queued, let leader, let former):
+                if let former, former != leader { stopResending(.ask, to: former) }
+                if leader == me {
+                    enqueue(queued, at: now)
+                } else {
+                    ask(leader, .ask, .ask(queued.ask), at: now)
+                }
             }
         }
     }
 
-    private mutating func advanceCommand(_ index: Int, at now: Instant) throws(Refused) {
-        let removesThisHost = commands.all[index].ask.command == .remove(name: me.name)
-        if removesThisHost, isMember(me) { commands.all[index].isLeave = true }
-        let command = commands.all[index]
-        let target = commandTarget(at: now)
-        if command.ask.command == .resume {
-            try checkResume(command, hasLeader: target != nil, at: now)
-        }
-        guard let (leader, ticket) = target, let decided = learner.decided else {
-            if command.members != nil, command.transmission == nil { close(index) }
-            return
-        }
-        guard command.isDue(under: ticket.ballot) else { return }
-        // A host may ask to leave only once its membership is on its own disk. Otherwise it could
-        // take itself for a new host, for example after a crash, and join again.
-        if removesThisHost, isJoining { throw Refused(nonMember: me) }
-        if command.isLeave, !core.recordState.keepsMembership(of: me) { return }
-        // Give up rather than send the command again if a decree that this host skipped may already
-        // have carried it out.
-        guard command.clearedThrough == decided.slot, command.members == nil || leader == me else {
-            return close(index)
-        }
-        // A stopping follower drops its `transfer`, because the leader might choose it as the
-        // successor.
-        if isStopping, leader != me, case .transfer = command.ask.command { return close(index) }
-        commands.all[index].send(
-            command.ask.command,
-            to: leader,
-            epoch: decided.epoch,
-            with: ticket
+    private mutating func nextAction(for command: PendingCommand, at now: Instant)
+        -> PendingCommand.Action
+    {
+        let situation = PendingCommand.Situation(
+            me: me,
+            decided: learner.decided,
+            target: commandTarget(at: now),
+            isJoining: isJoining,
+            isMemberOnDisk: core.recordState.keepsMembership(of: me),
+            isStopping: isStopping
         )
-        let message = commands.all[index].message
-        if let former = command.transmission?.leader, former != leader {
-            stopResending(.ask, to: former)
+        if command.isResume, situation.target == nil, let refusal = objectionToResume(at: now) {
+            return .close(command.outcome(ifRefused: refusal))
         }
-        if leader == me {
-            enqueue(QueuedCommand(ask: message, from: me, members: command.members), at: now)
-        } else {
-            ask(leader, .ask, .ask(message), at: now)
-        }
+        return commands.advance(command.id, in: situation, at: now)
     }
 
     /// The leader of the newest decree, if it can take commands.
@@ -119,120 +79,72 @@ extension Replica {
         return (heard.leader, heard.ticket)
     }
 
-    /// Restarts retransmission with the oldest unanswered command. `Retransmission` holds only one
-    /// request of each kind, so commands must take turns. Changes of labels go first, because
-    /// the leader answers them even while an older command waits for the job.
     private mutating func retransmitOldest() {
         stopResending(.ask)
-        let sent = commands.all.filter { $0.stage == .sent && $0.transmission?.leader != me }
-        let oldest = sent.first { $0.ask.command.changesOnlyLabels } ?? sent.first
-        guard !isHalted, let oldest, let leader = oldest.transmission?.leader else { return }
-        // The command that was passed may have been lost too.
-        if let passed = sent.first, passed.id != oldest.id, passed.transmission?.leader == leader {
-            send(to: leader, .ask(passed.message))
-        }
-        ask(leader, .ask, .ask(oldest.message), at: lastStep)
+        guard !isHalted, let next = commands.nextToRetransmit(from: me) else { return }
+        if let passed = next.passed { send(to: next.leader, .ask(passed)) }
+        ask(next.leader, .ask, .ask(next.ask), at: lastStep)
     }
 
     // Results.
 
     mutating func handleAnswer(_ answer: AskAnswer, from node: NodeID, at now: Instant) {
-        // Match the ticket too, because an answer to an earlier transmission does not apply to the
-        // current one.
-        let index = commands.all.firstIndex { command in
-            command.ask.id == answer.id && command.stage == .sent
-                && command.transmission?.leader == node
-                && answer.ticket == command.transmission?.ticket
-        }
-        guard let index else { return }
         let later = now + settings.heartbeat
-        switch answer.outcome {
-        case .noLeader, .unknown: commands.all[index].backOff(until: later)
-        case .postponed(let why) where commands.all[index].retriesIfPostponed:
-            commands.all[index].postpone(because: why, in: learner.slot, until: later)
-        case .done, .refused, .postponed: return close(index, answer.outcome)
-        }
-        retransmitOldest()
+        let answered = commands.receive(answer, from: node, in: learner.slot, retryAt: later)
+        guard let (id, result) = answered else { return }
+        if let result { close(id, result) } else { retransmitOldest() }
     }
 
-    /// Completes the open commands that a newly learned decree shows to be done. Each decree names
-    /// the last command that was carried out, so this works even if the leader's answer is lost.
-    mutating func completeCommands(by decree: Decree) {
-        for (index, command) in commands.all.enumerated().reversed() {
-            if let slot = commandLog.slot(of: command.ask.id) {
-                close(index, .done(slot: slot))
-            } else if command.isLeave, !isMember(me) {
-                close(index, .done(slot: decree.slot))
-            } else if command.transmission == nil
-                || commandLog.isComplete(after: command.clearedThrough)
-            {
-                commands.all[index].clearedThrough = decree.slot
+    /// Adds a newly learned decree to the log, and completes the commands that it shows to be done.
+    mutating func completeCommands(by decree: Decree, after previous: Decree?) {
+        commandLog.record(decree, after: previous)
+        for id in commands.all.map(\.id).reversed() {
+            if let done = commands.update(id, by: decree, log: commandLog, me: me) {
+                close(id, done)
             }
         }
     }
 
-    /// Ends a command with this outcome, or else with the one that it has so far.
-    private mutating func close(_ index: Int, _ outcome: Outcome? = nil) {
-        let command = commands.all.remove(at: index)
-        let outcome = outcome ?? command.outcomeSoFar
+    /// Ends a command, and reports this outcome, or else the one that it has so far.
+    mutating func close(_ id: RequestID, _ outcome: Outcome? = nil) {
+        guard let (outcome, wasSent) = commands.close(id, outcome) else { return }
         var after: RecordID?
         if case .done = outcome { after = core.recordState.after(.decided) }
-        if command.isLeave, outcome.mayHaveTakenEffect { commands.mayHaveRemovedSelf = true }
-        if command.stage == .sent { retransmitOldest() }
-        emit(.answered(command.id, outcome), after: after)
+        if wasSent { retransmitOldest() }
+        emit(.answered(id, outcome), after: after)
+    }
+
+    mutating func closeAllCommands() {
+        for command in commands.all { close(command.id) }
     }
 
     // The end of a pause.
 
-    /// The index of an open `resume` command, which lets this host become a candidate in spite of a
-    /// pause. It does so even if a leader is still heard, because that leader may just have died.
-    /// The voters need not be told: a pause restrains only candidates, and a live leader is
-    /// protected by its grants (R8, stickiness).
-    var resumingCommand: Int? {
-        commands.all.firstIndex { command in
-            command.ask.command == .resume && command.members == nil
-                && command.clearedThrough == learner.slot
-        }
-    }
-
     /// If a `resume` is open on this host, carries it out in the same decree that makes this host
     /// the leader.
     mutating func resumeByElection(_ state: inout ClusterState) {
-        guard state.pause != nil, let index = resumingCommand,
-            let ballot = core.ballots.last?.ballot
+        guard state.pause != nil, let ballot = core.ballots.last?.ballot,
+            let id = commands.proposeResume(in: learner.slot, epoch: state.epoch, under: ballot)
         else { return }
-        let ticket = Ticket(ballot: ballot, sentAt: .zero)
-        commands.all[index].send(.resume, to: me, epoch: state.epoch, with: ticket)
         retransmitOldest()
         if state.reason == nil { state.initiator = .member(me.name) }
         state.pause = nil
-        state.lastRequest = commands.all[index].ask.id
+        state.lastRequest = id
     }
 
-    /// Refuses a `resume` that cannot succeed here. Without a leader, a host can end a pause only
+    /// Why a `resume` cannot succeed here while there is no leader. A host can then end a pause only
     /// by getting elected, so it must be allowed to lead.
-    private func checkResume(_ command: PendingCommand, hasLeader: Bool, at now: Instant)
-        throws(Refused)
-    {
-        guard !hasLeader, command.members == nil, let decided = learner.decided,
-            decided.leader != me, !mayStand(by: decided), pauseEnd(at: now) != nil
-        else { return }
+    private func objectionToResume(at now: Instant) -> Refused? {
+        guard let decided = learner.decided, decided.leader != me, !mayStand(by: decided),
+            pauseEnd(at: now) != nil
+        else { return nil }
         let others = Succession.successors(of: decided).filter { $0 != me }.map(\.name)
         guard !others.isEmpty else {
-            throw Refused("there is no leader, and only \(decided.leader) may lead; start it")
+            return Refused("there is no leader, and only \(decided.leader) may lead; start it")
         }
         let names = others.joined(separator: " or ")
-        throw Refused(
+        return Refused(
             "there is no leader, and \(me) may not lead; run \(command: "electctl resume") on \(names)"
         )
-    }
-}
-
-extension Outcome {
-    fileprivate var mayHaveTakenEffect: Bool {
-        switch self {
-        case .done, .unknown: true
-        case .refused, .postponed, .noLeader: false
-        }
     }
 }

@@ -2,13 +2,15 @@
 
 import Paxos
 
-// The leader carries out commands (R26, commands). `Replica+Asking.swift` is the other side.
+// The leader turns the commands of its `CommandQueue` into decrees, and sends the replies.
 
 extension Replica {
-    /// Whether this host leads and can propose. A restarted leader has its lease before it has a
-    /// ballot.
-    func acceptsCommands(at now: Instant) -> Bool {
-        leaseEnd(at: now) != nil && phase == .holdingBallot
+    /// Whether this host leads and can propose.
+    func acceptsCommands(at now: Instant) -> Bool { commandService(at: now) == .open }
+
+    private func commandService(at now: Instant) -> CommandQueue.Service {
+        guard leaseEnd(at: now) != nil else { return .notLeading }
+        return phase == .holdingBallot ? .open : .awaitingBallot
     }
 
     mutating func handleLocalRequest(_ request: LocalRequest, at now: Instant) {
@@ -27,7 +29,9 @@ extension Replica {
             open(Ask(id: id, command: .resume, force: true), members: members)
         case .command(let ask, let retriesIfPostponed):
             open(ask, retriesIfPostponed: retriesIfPostponed)
-        case .abandon(let id): abandon(id)
+        // A command whose caller has stopped waiting must not be sent again, because it could then
+        // take effect after that caller's next command.
+        case .abandon(let id): close(id)
         }
     }
 
@@ -37,35 +41,23 @@ extension Replica {
         guard let ticket = ask.attempt?.ticket else { return }
         // An old ticket makes the command stale: this host may have refused the command already,
         // and lost that verdict through eviction or a restart.
-        let isLate = queue.forgottenUntil.map { ticket.sentAt <= $0 } ?? false
+        let isLate = queue.hasForgottenVerdict(since: ticket)
         enqueue(queued, isStale: isLate || !core.holds(ticket.ballot), at: now)
     }
 
-    /// Queues a command, making sure that it takes effect at most once. A duplicate gets the
-    /// earlier result. If this host cannot tell whether the command is a duplicate, it replies
-    /// `noLeader`, and the asker tries again.
     mutating func enqueue(_ queued: QueuedCommand, isStale: Bool = false, at now: Instant) {
-        if queue.update(queued.ask) { return }
-        if let slot = commandLog.slot(of: queued.id) { return reply(to: queued, .done(slot: slot)) }
-        // A restarted leader without a ballot stays silent, and handles a later retransmission.
-        if leaseEnd(at: now) != nil, !acceptsCommands(at: now) { return }
-        let isCleared = queued.ask.attempt.map { commandLog.isComplete(after: $0.since) } ?? true
-        guard acceptsCommands(at: now), isCleared else { return reply(to: queued, .noLeader) }
-        if let verdict = queue.verdict(on: queued.id) { return reply(to: queued, verdict) }
-        guard !isStale else { return reply(to: queued, .noLeader) }
-        if queue.add(queued, until: now + settings.commandTimeout) { return }
-        refuse(queued, .postponed(Refused.fullQueue))
+        let outcome = queue.receive(
+            queued,
+            isStale: isStale,
+            service: commandService(at: now),
+            log: commandLog,
+            until: now + settings.commandTimeout
+        )
+        if let outcome { reply(to: queued, outcome) }
     }
 
-    /// Refuses a command, which guarantees that it will never take effect. If an earlier ballot may
-    /// have proposed the command, that guarantee needs another decree to be chosen in that slot
-    /// first. Until then the reply is `noLeader`, so that the asker tries again.
     mutating func refuse(_ queued: QueuedCommand, _ refusal: Outcome) {
-        guard queued.ask.attempt?.mayBeProposed ?? false, !queue.hasChosen else {
-            return reply(to: queued, refusal)
-        }
-        queue.needsDecree = true
-        reply(to: queued, .noLeader)
+        reply(to: queued, queue.refuse(queued, refusal))
     }
 
     private mutating func reply(to queued: QueuedCommand, _ outcome: Outcome) {
@@ -73,9 +65,7 @@ extension Replica {
         if queued.isStop { return }
         let answer = AskAnswer(id: queued.id, outcome: outcome, ticket: queued.ask.attempt?.ticket)
         if queued.from == me { return handleAnswer(answer, from: me, at: lastStep) }
-        if outcome != .noLeader, commandLog.slot(of: queued.id) == nil {
-            queue.remember(outcome, of: queued.id, at: lastStep)
-        }
+        queue.remember(outcome, of: queued.id, log: commandLog, at: lastStep)
         var after: RecordID?
         if case .done = outcome { after = core.recordState.after(.decided) }
         send(to: queued.from, .answer(answer), after: after)
