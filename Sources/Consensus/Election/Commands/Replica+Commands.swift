@@ -176,7 +176,7 @@ extension Replica {
             decided: decided,
             hosts: [ownHealth] + peers.map { health(of: $0, by: decided, at: now) },
             ranking: ranking(withObservers: true),
-            joiners: maintenance.joiners,
+            joiners: admissions.joiners,
             needs: presentLeaseNeeds(at: now),
             limits: own.limits
         )

@@ -2,7 +2,7 @@
 
 import Paxos
 
-/// The timers and lists with which a leader decides on automatic changes, such as marking a member
+/// The timers with which a leader decides on automatic changes, such as marking a member
 /// as down or admitting a host. They are reset for each new epoch.
 struct Maintenance: Hashable, Sendable {
     private(set) var epoch: UInt64 = 0
@@ -30,9 +30,6 @@ struct Maintenance: Hashable, Sendable {
     private var handoverDelay = TimeSpan.zero
     private(set) var handoverRetryAt: Instant?
     var pendingMove: PendingMove?
-    private(set) var joiners: [Joiner] = []
-    private(set) var applicants: [Applicant] = []
-    private(set) var namesakes: [Namesake] = []
     /// The send times of the heartbeats that may still be answered, the newest last.
     private var sendTimes: [Instant] = []
     private var heartbeatCount: UInt64 = 0
@@ -46,8 +43,6 @@ struct Maintenance: Hashable, Sendable {
     private static var restoreLeaseAfter: TimeSpan { .milliseconds(600_000) }
     /// The leader lengthens the lease when it has been too short during all of this time.
     private static var lengthenLeaseAfter: TimeSpan { .milliseconds(10_000) }
-    /// A host that was not heard for this time no longer wants to join.
-    static var joinTimeout: TimeSpan { .milliseconds(15_000) }
 
     mutating func begin(epoch: UInt64, at now: Instant) {
         if self.epoch != epoch { self = Maintenance() }
@@ -121,44 +116,6 @@ struct Maintenance: Hashable, Sendable {
     mutating func backOffHandover(at now: Instant) {
         handoverDelay = Backoff.abortedHandover.delay(after: handoverDelay)
         handoverRetryAt = now + handoverDelay
-    }
-
-    /// Records a request to join. A host with a new name is admitted at once, as an observer.
-    mutating func recordJoin(_ join: Join, replacing old: NodeID?, at now: Instant) {
-        let member = join.newMember
-        let since = min(
-            joiners.first { $0.member.id == member.id }?.since ?? now,
-            now - join.waited
-        )
-        joiners.removeAll {
-            $0.member.id.name == member.id.name || $0.member.id.key == member.id.key
-        }
-        joiners.append(
-            Joiner(
-                member: member,
-                versions: join.versions,
-                since: since,
-                askedAt: now,
-                oldIdentity: old
-            )
-        )
-        if old == nil { due = now }
-    }
-
-    mutating func dropJoiner(_ node: NodeID) { joiners.removeAll { $0.member.id == node } }
-
-    /// Records a host that waits for an operator. `electctl status` shows it on every member.
-    mutating func recordApplicant(_ node: NodeID, at now: Instant) {
-        applicants.removeAll { $0.id.name == node.name || now - $0.askedAt > Self.joinTimeout }
-        applicants.append(Applicant(id: node, askedAt: now))
-        if applicants.count > Heartbeat.applicantLimit { applicants.removeFirst() }
-    }
-
-    mutating func recordNamesake(_ node: NodeID, wait: TimeSpan?, at now: Instant) {
-        let since: Instant = namesakes.first { $0.id == node }?.since ?? now
-        namesakes.removeAll { $0.id == node }
-        namesakes.append(Namesake(id: node, wait: wait, since: since, askedAt: now))
-        if namesakes.count > Heartbeat.applicantLimit { namesakes.removeFirst() }
     }
 
     /// Remembers when a regular heartbeat was sent, so that acks can be matched to it for `wait`.

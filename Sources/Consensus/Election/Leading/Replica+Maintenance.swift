@@ -9,6 +9,7 @@ extension Replica {
     mutating func beginLeading(epoch: UInt64, at now: Instant) {
         // The next heartbeat is due now, so the other hosts learn at once who leads.
         leader.scheduleHeartbeat(at: now)
+        if maintenance.epoch != epoch { admissions = Admissions() }
         maintenance.begin(epoch: epoch, at: now)
         resetAgeOfReport(at: now)
         for index in peers.indices { peers[index].heartbeatHistory.begin() }

@@ -13,7 +13,7 @@ extension Replica {
             id: node,
             isStranger: isStranger(node),
             isCopied: isCopied(node, at: now),
-            isJoiner: maintenance.joiners.contains { $0.member.id == node },
+            isJoiner: admissions.isJoiner(node),
             isAheadOfLeader: shownSlot > learner.slot && acceptsCommands(at: now),
             shownSlot: shownSlot
         )
