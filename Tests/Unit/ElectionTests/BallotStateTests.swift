@@ -42,9 +42,9 @@ import Testing
         let release = BallotRelease(ballot: Ballot(round: 1, owner: n1), successor: n2)
         candidate.leaderReleased(release, me: n3, until: .zero)
         let decree = ThreeVoters.decree()
-        candidate.decreeLearned(decree)
+        candidate.decided(decree, at: .zero)
         #expect(candidate.departedLeader == n1 && candidate.successor == nil)
-        candidate.decreeLearned(ThreeVoters.decree(6, after: decree, leader: n3))
+        candidate.decided(ThreeVoters.decree(6, after: decree, leader: n3), at: .zero)
         #expect(candidate.departedLeader == nil)
     }
 
