@@ -3,6 +3,15 @@
 import ElectTypes
 import Paxos
 
+/// This host's half of one exchange of the three messages, whichever side began it.
+struct HandshakeAttempt: Sendable {
+    let localIndex: UInt32
+    let handshakeKey: HandshakeKey
+    var noise: NoiseHandshake
+    let message1: [UInt8]
+    let begun: Instant
+}
+
 /// A handshake that this host started. It waits for message 2.
 struct OutgoingHandshake: Sendable {
     /// The addresses to try. Message 1 goes to all of them at once, because any may be unreachable.
@@ -15,14 +24,7 @@ struct OutgoingHandshake: Sendable {
     /// Whether this handshake only checks that the peer has the newest cluster key.
     var isKeyProbe = false
 
-    struct Attempt: Sendable {
-        let localIndex: UInt32
-        let handshakeKey: HandshakeKey
-        let noise: NoiseHandshake
-        let message1: [UInt8]
-        let begun: Instant
-    }
-    var attempt: Attempt
+    var attempt: HandshakeAttempt
     var retryAt: Instant
     var retryDelay: TimeSpan
 
@@ -34,14 +36,10 @@ struct OutgoingHandshake: Sendable {
 
 /// A handshake that a peer started. This host has sent message 2 and waits for message 3.
 struct HalfOpen: Sendable {
-    let message1: [UInt8]
+    let attempt: HandshakeAttempt
     let message2: [UInt8]
     let source: SocketAddress
-    let localIndex: UInt32
     let remoteIndex: UInt32
-    let handshakeKey: HandshakeKey
-    let noise: NoiseHandshake
-    let begun: Instant
     var answers = 1
     /// Whether this host's cluster keys have changed since it described them in message 2.
     var isOutdated = false

@@ -55,10 +55,11 @@ extension Sessions {
         at now: Instant,
         using random: inout some RandomNumberGenerator
     ) -> SessionEffects {
-        guard let known = position(of: peer), peers[known].isMember, peers[known].sessions.isEmpty
+        guard let peerIndex = position(of: peer), peers[peerIndex].isMember,
+            peers[peerIndex].sessions.isEmpty
         else { return SessionEffects() }
         return SessionEffects(
-            outgoing: beginRateLimitedHandshake(known, isSingleAttempt: true, at: now, &random)
+            outgoing: beginRateLimitedHandshake(peerIndex, isSingleAttempt: true, at: now, &random)
                 ?? []
         )
     }
@@ -67,8 +68,8 @@ extension Sessions {
     /// found there.
     public mutating func abandon(_ endpoints: [SocketAddress]) {
         outgoingHandshakes.removeAll { $0.expected == nil && $0.endpoints == endpoints }
-        for known in peers.indices where peers[known].discoveryAddresses == endpoints {
-            peers[known].discoveryAddresses = []
+        for peerIndex in peers.indices where peers[peerIndex].discoveryAddresses == endpoints {
+            peers[peerIndex].discoveryAddresses = []
         }
     }
 
@@ -79,8 +80,10 @@ extension Sessions {
         at now: Instant,
         using random: inout some RandomNumberGenerator
     ) -> SessionEffects {
-        guard let known = position(of: peer) else { return SessionEffects() }
-        return SessionEffects(outgoing: beginRateLimitedHandshake(known, at: now, &random) ?? [])
+        guard let peerIndex = position(of: peer) else { return SessionEffects() }
+        return SessionEffects(
+            outgoing: beginRateLimitedHandshake(peerIndex, at: now, &random) ?? []
+        )
     }
 
     /// Notes that a datagram from the peer is due at this time. If none comes, handshakes begin soon
@@ -89,25 +92,25 @@ extension Sessions {
     /// A host that has lost its disk can read nothing but a handshake, and must learn of its cluster
     /// before it creates another one (R10, founding).
     public mutating func expect(_ peer: PublicKey, at due: Instant) {
-        guard let known = position(of: peer) else { return }
-        peers[known].missingAt = min(peers[known].missingAt, due + limits.overdueMax)
+        guard let peerIndex = position(of: peer) else { return }
+        peers[peerIndex].missingAt = min(peers[peerIndex].missingAt, due + limits.overdueMax)
     }
 
     /// Starts a handshake with a known peer whose session is missing, in doubt, or due for new
     /// keys. Returns nil if it has no address, or if a handshake is running or was started too
     /// recently.
     mutating func beginRateLimitedHandshake(
-        _ known: Int,
+        _ peerIndex: Int,
         isSingleAttempt: Bool = false,
         at now: Instant,
         _ random: inout some RandomNumberGenerator
     ) -> [OutgoingDatagram]? {
-        let peer = peers[known]
+        let peer = peers[peerIndex]
         guard !peer.knownAddresses.isEmpty,
             !outgoingHandshakes.contains(where: { $0.expected == peer.key && !$0.isKeyProbe }),
             peer.nextHandshakeAllowedAt <= now
         else { return nil }
-        peers[known].nextHandshakeAllowedAt = now + limits.suspicionInterval
+        peers[peerIndex].nextHandshakeAllowedAt = now + limits.suspicionInterval
         return open(
             peer.knownAddresses,
             expecting: peer.key,
@@ -142,12 +145,12 @@ extension Sessions {
     /// Checks whether a member has this host's newest cluster key. If it does not, the handshakes
     /// under the older keys tell it that a newer one exists.
     mutating func tryNewestKey(
-        _ known: Int,
+        _ peerIndex: Int,
         at now: Instant,
         _ random: inout some RandomNumberGenerator
     ) -> [OutgoingDatagram] {
-        let peer = peers[known]
-        peers[known].keyProbeAt = now + limits.keyProbeInterval
+        let peer = peers[peerIndex]
+        peers[peerIndex].keyProbeAt = now + limits.keyProbeInterval
         guard !peer.knownAddresses.isEmpty,
             !outgoingHandshakes.contains(where: { $0.expected == peer.key })
         else {
@@ -166,7 +169,7 @@ extension Sessions {
         under handshakeKey: HandshakeKey,
         at now: Instant,
         _ random: inout some RandomNumberGenerator
-    ) -> OutgoingHandshake.Attempt {
+    ) -> HandshakeAttempt {
         let index = freeIndex(&random)
         var noise = handshake(isInitiator: true, under: handshakeKey, &random)
         var datagram = [datagramVersion, DatagramKind.message1.rawValue]
@@ -178,7 +181,7 @@ extension Sessions {
             preconditionFailure("message 1 uses no key of others, yet: \(error)")
         }
         handshakeKey.addProof(to: &datagram)
-        return OutgoingHandshake.Attempt(
+        return HandshakeAttempt(
             localIndex: index,
             handshakeKey: handshakeKey,
             noise: noise,
@@ -211,7 +214,7 @@ extension Sessions {
             let index = UInt32(truncatingIfNeeded: random.next())
             if position(ofSession: index) == nil,
                 !outgoingHandshakes.contains(where: { $0.attempt.localIndex == index }),
-                !halfOpen.contains(where: { $0.localIndex == index })
+                !halfOpen.contains(where: { $0.attempt.localIndex == index })
             {
                 return index
             }

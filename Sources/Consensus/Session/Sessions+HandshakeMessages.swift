@@ -24,11 +24,11 @@ extension Sessions {
     ) -> DropCause? {
         guard datagram.count == DatagramSize.message1 else { return .malformed }
         forgetHalfOpen(at: now)
-        if let known = halfOpen.firstIndex(where: { $0.message1 == datagram }) {
-            guard halfOpen[known].answers < limits.answersMax else { return .tooManyHalfOpen }
-            halfOpen[known].answers += 1
+        if let halfIndex = halfOpen.firstIndex(where: { $0.attempt.message1 == datagram }) {
+            guard halfOpen[halfIndex].answers < limits.answersMax else { return .tooManyHalfOpen }
+            halfOpen[halfIndex].answers += 1
             effects.outgoing.append(
-                OutgoingDatagram(datagram: halfOpen[known].message2, endpoint: source)
+                OutgoingDatagram(datagram: halfOpen[halfIndex].message2, endpoint: source)
             )
             return nil
         }
@@ -53,17 +53,16 @@ extension Sessions {
             return .handshake
         }
         handshakeKey.addProof(to: &answer)
-        let half = HalfOpen(
-            message1: datagram,
-            message2: answer,
-            source: source,
+        let attempt = HandshakeAttempt(
             localIndex: localIndex,
-            remoteIndex: remoteIndex,
             handshakeKey: handshakeKey,
             noise: noise,
+            message1: datagram,
             begun: now
         )
-        halfOpen.append(half)
+        halfOpen.append(
+            HalfOpen(attempt: attempt, message2: answer, source: source, remoteIndex: remoteIndex)
+        )
         effects.outgoing.append(OutgoingDatagram(datagram: answer, endpoint: source))
         return nil
     }
@@ -71,7 +70,7 @@ extension Sessions {
     /// Drops the handshakes whose message 3 has not arrived in time. The initiator has made a new
     /// message 1 by then, so the old one can only be a replay if it arrives again.
     private mutating func forgetHalfOpen(at now: Instant) {
-        while let oldest = halfOpen.first, now - oldest.begun >= limits.halfOpenLifetime {
+        while let oldest = halfOpen.first, now - oldest.attempt.begun >= limits.halfOpenLifetime {
             recordUnfinished(halfOpen.removeFirst())
         }
     }
@@ -80,7 +79,7 @@ extension Sessions {
         if expiredHandshakeProofs.count >= limits.unfinishedMax {
             expiredHandshakeProofs.removeFirst()
         }
-        expiredHandshakeProofs.append(Self.proof(of: half.message1))
+        expiredHandshakeProofs.append(Self.proof(of: half.attempt.message1))
     }
 
     /// Makes room for another half-open handshake. Members have priority, so that replayed messages
@@ -90,7 +89,7 @@ extension Sessions {
         if sameSource.count >= limits.halfOpenMaxPerSource {
             // Evict this source's oldest handshake once it has had a round trip to finish.
             // Otherwise replays with a forged source address could lock out the real peer.
-            guard now - halfOpen[sameSource[0]].begun >= limits.halfOpenEvictionAge else {
+            guard now - halfOpen[sameSource[0]].attempt.begun >= limits.halfOpenEvictionAge else {
                 return false
             }
             recordUnfinished(halfOpen.remove(at: sameSource[0]))
@@ -112,14 +111,13 @@ extension Sessions {
     ) -> DropCause? {
         guard datagram.count == DatagramSize.message2 else { return .malformed }
         let index = datagram.littleEndian(at: DatagramSize.prefix, as: UInt32.self)
-        guard let known = outgoingHandshakes.firstIndex(where: { $0.attempt.localIndex == index })
-        else {
+        let waiting = outgoingHandshakes.firstIndex { $0.attempt.localIndex == index }
+        guard let openingIndex = waiting else {
             return position(ofSession: index) == nil ? .noHandshake : .duplicate
         }
-        let attempt = outgoingHandshakes[known].attempt
+        var attempt = outgoingHandshakes[openingIndex].attempt
         guard attempt.handshakeKey.proves(datagram) else { return .badProof }
 
-        var noise = attempt.noise
         var message3 = [datagramVersion, DatagramKind.message3.rawValue]
         let remoteIndex = datagram.littleEndian(
             at: DatagramSize.prefix + DatagramSize.index,
@@ -128,43 +126,37 @@ extension Sessions {
         message3.append(littleEndian: remoteIndex)
         let payload: [UInt8]
         do throws(HandshakeError) {
-            payload = try noise.read(Self.noisePart(of: datagram, after: 2 * DatagramSize.index))
-            message3.append(
-                contentsOf: try noise.write(introduction(under: attempt.handshakeKey.clusterKey))
-            )
+            let part = Self.noisePart(of: datagram, after: 2 * DatagramSize.index)
+            payload = try attempt.noise.read(part)
+            let own = introduction(under: attempt.handshakeKey.clusterKey)
+            message3.append(contentsOf: try attempt.noise.write(own))
         } catch {
             return .handshake
         }
         attempt.handshakeKey.addProof(to: &message3)
-        guard let peerIntroduction = Introduction(bytes: payload), let remote = noise.remoteStatic
+        guard let peerIntroduction = Introduction(bytes: payload),
+            let remote = attempt.noise.remoteStatic
         else {
             return .handshake
         }
-        let expected = outgoingHandshakes[known].expected
-        let found = expected == nil ? outgoingHandshakes[known].endpoints : []
+        let expected = outgoingHandshakes[openingIndex].expected
+        let found = expected == nil ? outgoingHandshakes[openingIndex].endpoints : []
         if let expected, expected != remote {
-            effects.outgoing += continueHandshake(known, without: source, at: now, &random)
+            effects.outgoing += continueHandshake(openingIndex, without: source, at: now, &random)
         } else {
-            outgoingHandshakes.remove(at: known)
+            outgoingHandshakes.remove(at: openingIndex)
         }
         guard remote != key else {
             effects.events.append(.reachedOurselves(source))
             return .ourselves
         }
-        let session = LiveSession(
-            description: describe(
-                peerIntroduction,
-                of: remote,
-                as: .initiator,
-                begun: attempt.begun,
-                at: now
-            ),
-            localIndex: index,
+        let session = makeSession(
+            from: attempt,
+            as: .initiator,
+            with: peerIntroduction.identity(with: remote),
             remoteIndex: remoteIndex,
-            clusterKey: attempt.handshakeKey.clusterKey,
-            keys: noise.split(),
-            message1Proof: [],
-            message3: message3
+            message3: message3,
+            at: now
         )
         return establish(
             session,
@@ -180,23 +172,24 @@ extension Sessions {
     /// Retries the handshake at the peer's other addresses, after a different host replied at
     /// `source`.
     private mutating func continueHandshake(
-        _ known: Int,
+        _ openingIndex: Int,
         without source: SocketAddress,
         at now: Instant,
         _ random: inout some RandomNumberGenerator
     ) -> [OutgoingDatagram] {
-        var endpoints = outgoingHandshakes[known].endpoints
+        var endpoints = outgoingHandshakes[openingIndex].endpoints
         endpoints.removeAll { $0 == source }
-        guard !endpoints.isEmpty, endpoints.count < outgoingHandshakes[known].endpoints.count else {
-            outgoingHandshakes.remove(at: known)
+        guard !endpoints.isEmpty, endpoints.count < outgoingHandshakes[openingIndex].endpoints.count
+        else {
+            outgoingHandshakes.remove(at: openingIndex)
             return []
         }
-        outgoingHandshakes[known].endpoints = endpoints
-        outgoingHandshakes[known].isSingleAttempt = true
-        renewAttempt(known, at: now, &random)
-        outgoingHandshakes[known].retryDelay = limits.retryFirst
-        outgoingHandshakes[known].retryAt = now + limits.retryFirst
-        return Self.message1(of: outgoingHandshakes[known])
+        outgoingHandshakes[openingIndex].endpoints = endpoints
+        outgoingHandshakes[openingIndex].isSingleAttempt = true
+        renewAttempt(openingIndex, at: now, &random)
+        outgoingHandshakes[openingIndex].retryDelay = limits.retryFirst
+        outgoingHandshakes[openingIndex].retryAt = now + limits.retryFirst
+        return Self.message1(of: outgoingHandshakes[openingIndex])
     }
 
     mutating func receiveMessage3(
@@ -210,9 +203,9 @@ extension Sessions {
         let index = message3.littleEndian(at: DatagramSize.prefix, as: UInt32.self)
         forgetHalfOpen(at: now)
         let isRepeated: Bool
-        if let known = halfOpen.firstIndex(where: { $0.localIndex == index }) {
+        if let halfIndex = halfOpen.firstIndex(where: { $0.attempt.localIndex == index }) {
             isRepeated = false
-            let refused = finish(known, with: message3, from: source, at: now, &effects)
+            let refused = finish(halfIndex, with: message3, from: source, at: now, &effects)
             if let refused { return refused }
         } else if let location = position(ofSession: index) {
             // The session exists, so this should be a repeated message 3. Comparing the bytes
@@ -238,38 +231,32 @@ extension Sessions {
     }
 
     private mutating func finish(
-        _ known: Int,
+        _ halfIndex: Int,
         with message3: [UInt8],
         from source: SocketAddress,
         at now: Instant,
         _ effects: inout SessionEffects
     ) -> DropCause? {
-        let half = halfOpen[known]
-        guard half.handshakeKey.proves(message3) else { return .badProof }
-        var noise = half.noise
-        guard
-            let payload = try? noise.read(Self.noisePart(of: message3, after: DatagramSize.index)),
-            let peerIntroduction = Introduction(bytes: payload), let remote = noise.remoteStatic
+        let half = halfOpen[halfIndex]
+        var attempt = half.attempt
+        guard attempt.handshakeKey.proves(message3) else { return .badProof }
+        let part = Self.noisePart(of: message3, after: DatagramSize.index)
+        guard let payload = try? attempt.noise.read(part),
+            let peerIntroduction = Introduction(bytes: payload),
+            let remote = attempt.noise.remoteStatic
         else { return .handshake }
-        halfOpen.remove(at: known)
+        halfOpen.remove(at: halfIndex)
         guard remote != key else {
             effects.events.append(.reachedOurselves(source))
             return .ourselves
         }
-        let session = LiveSession(
-            description: describe(
-                peerIntroduction,
-                of: remote,
-                as: .responder,
-                begun: half.begun,
-                at: now
-            ),
-            localIndex: half.localIndex,
+        let session = makeSession(
+            from: attempt,
+            as: .responder,
+            with: peerIntroduction.identity(with: remote),
             remoteIndex: half.remoteIndex,
-            clusterKey: half.handshakeKey.clusterKey,
-            keys: noise.split(),
-            message1Proof: Self.proof(of: half.message1),
-            message3: message3
+            message3: message3,
+            at: now
         )
         return establish(
             session,
@@ -303,7 +290,7 @@ extension Sessions {
         return [UInt8](datagram[start..<(datagram.count - HandshakeKey.proofBytes)])
     }
 
-    private static func proof(of datagram: [UInt8]) -> [UInt8] {
+    static func proof(of datagram: [UInt8]) -> [UInt8] {
         [UInt8](datagram.suffix(HandshakeKey.proofBytes))
     }
 }

@@ -200,7 +200,7 @@ private struct Insider {
         if kind == .message2 { indices = [pair.alpha.outgoingHandshakes[0].attempt.localIndex, 5] }
         if kind == .message3 {
             size = DatagramSize.message3
-            indices = [pair.alpha.halfOpen[0].localIndex]
+            indices = [pair.alpha.halfOpen[0].attempt.localIndex]
         }
         let start = Self.start(kind, indices)
         let room = size - start.count - HandshakeKey.proofBytes

@@ -57,7 +57,7 @@ struct StrangerTests {
         let indices =
             sessions.peers.flatMap { $0.sessions.map(\.localIndex) }
             + sessions.outgoingHandshakes.map(\.attempt.localIndex)
-            + sessions.halfOpen.map(\.localIndex)
+            + sessions.halfOpen.map(\.attempt.localIndex)
         #expect(indices.count == 3)
         for index in indices {
             for kind in UInt8(1)...5 {
