@@ -19,89 +19,94 @@ const (
 	mostParsedFiles = 16
 )
 
-// currentStatus returns the status if the files are as good as a reply of the daemon. In every case of
-// doubt, the caller must ask the socket. Unless it needsTimes, those in the result may be outdated.
-func currentStatus(socket string, needsTimes bool) (s status, isCurrent bool) {
-	// Without the check of the owner, anybody could plant files beside a forwarded socket.
-	owner, isSocket := socketOwner(socket)
-	if !isSocket || filepath.Base(socket) != "electd.sock" {
-		return s, false
-	}
-	page, err := readPage(socket, &owner)
-	if err != nil {
-		return s, false
-	}
-	if !needsTimes {
-		if s, isUnchanged := unchangedStatus(socket, owner, page); isUnchanged {
-			return s, true
-		}
-	}
-	s, err = readStatus(socket, &owner, page.StatusRevision)
-	return s, err == nil && s.isConfirmedBy(page)
+// Waiting may cure this. For example, systemd's socket belongs to root for a moment.
+var errOtherOwner = errors.New("it belongs to another user than the socket")
+
+// publicFiles are the files beside a socket, which every user may read. ../readers.json specifies what
+// they yield.
+type publicFiles struct {
+	socket string
+	// The user to whom the files must belong, or anybody could plant them beside a forwarded socket.
+	// A missing socket, as during a restart, rules out no owner, because whoever could plant the files
+	// could then make the socket too.
+	owner     uint32
+	hasSocket bool
+	// Whether the socket is the one that electd makes beside its files.
+	isUsualSocket bool
 }
 
-// unchangedStatus returns the last status without reading the file, if it names a leader, and the page
-// shows that only its times have changed.
-func unchangedStatus(socket string, owner uint32, page leasePage) (s status, isUnchanged bool) {
-	parsedLock.Lock()
-	last := parsedFiles[socket]
-	parsedLock.Unlock()
-	if last.status.Leader == "" || last.revision == 0 || last.revision != page.StatusRevision {
-		return s, false
-	}
-	// systemd deletes the file when electd has failed.
-	file, err := openBeside(socket, "status.json", &owner)
-	if err != nil {
-		return s, false
-	}
-	file.close()
-	return last.status, last.status.isConfirmedBy(page)
-}
-
-func (s status) isConfirmedBy(page leasePage) bool {
-	if s.hasExited() || !s.hasAnswerOf(page) || page.Decree != s.Decree {
-		return false
-	}
-	if s.Leader == "" {
-		return boottime() < s.RefreshBy
-	}
-	return boottime() < page.ValidUntil
-}
-
-// publicStatus answers from the files that every user may read, after the socket has refused this
-// process. The result names no leader in every case of doubt. The error wraps the refusal only if
-// waiting cannot help.
+// readFiles returns a status that names no leader in every case of doubt, and whether it is as good as
+// a reply of the daemon. Otherwise the caller must ask the socket, unless that is forbidden. Without
+// needsTimes, the times in the result may be outdated.
 //
 // status.json has the details, but it can outlive its daemon, and is refreshed only a few times in a
 // lease. So it names a leader only as long as the lease page confirms that leadership.
-func publicStatus(socket string, refused error) (status, error) {
+func readFiles(socket string, needsTimes bool) (s status, isCertain bool, err error) {
+	files, err := filesBeside(socket)
+	if err != nil {
+		return status{}, false, err
+	}
+	var began time.Duration
 	for {
-		began := boottime()
-		// electd writes the page first. In this order, the page is never older than the file.
-		s, err := lastStatus(socket)
+		s, page, err := files.readBoth(needsTimes)
 		if err != nil {
-			return status{}, unusable(err, refused)
-		}
-		if s.hasExited() {
-			return status{}, fmt.Errorf("it is not running here: status.json says '%s'", s.Cause)
-		}
-		page, err := readPage(socket, nil)
-		if err != nil {
-			return status{}, unusable(err, refused)
+			return status{}, false, err
 		}
 		if !page.isOfBoot(s.BootID) {
 			s.MembersUntil = 0
 		}
 		s.ValidUntil = s.confirmedUntil(page)
-		if boottime() < s.ValidUntil {
-			return s, nil
+		now := boottime()
+		if now < s.ValidUntil {
+			return s, files.isUsualSocket && page.Decree == s.Decree, nil
 		}
 		// An answer that has expired during the reading may show only that this process was paused.
 		if s.ValidUntil <= began {
 			s.Leader = ""
-			return s, nil
+			return s, false, nil
+		}
+		began = now
+	}
+}
+
+// readBoth skips status.json if the page shows that only its times have changed, because a view with a
+// leader needs none of them.
+func (f publicFiles) readBoth(needsTimes bool) (s status, page leasePage, err error) {
+	if !needsTimes {
+		if page, err = f.readPage(); err != nil {
+			return s, page, err
+		}
+		parsedLock.Lock()
+		last := parsedFiles[f.socket]
+		parsedLock.Unlock()
+		isUnchanged := last.revision != 0 && last.revision == page.StatusRevision
+		if s = last.status; isUnchanged && s.Leader != "" && s.hasAnswerOf(page) && s.Decree == page.Decree {
+			// systemd deletes the file when electd has failed.
+			file, err := f.open("status.json")
+			if err == nil {
+				file.close()
+			}
+			return s, page, err
 		}
 	}
+	// electd writes the page first. In this order, the page is never older than the file.
+	if s, err = f.readStatus(page.StatusRevision); err == nil {
+		page, err = f.readPage()
+	}
+	return s, page, err
+}
+
+// publicStatus answers from the files after the socket has refused this process. The error wraps the
+// refusal only if waiting cannot help.
+func publicStatus(socket string, refused error) (status, error) {
+	s, _, err := readFiles(socket, true)
+	if err != nil {
+		return status{}, unusable(err, refused)
+	}
+	if s.hasExited {
+		return status{}, fmt.Errorf("it is not running here: status.json says '%s'", s.Cause)
+	}
+	return s, nil
 }
 
 // publicStatusOrUnsure is like publicStatus, but has no leader and no members after a failure of electd,
@@ -112,11 +117,12 @@ func publicStatusOrUnsure(socket string, refused error) (status, error) {
 	if !errors.Is(err, os.ErrNotExist) {
 		return s, err
 	}
-	page, pageErr := readPage(socket, nil)
-	if pageErr != nil || page == (leasePage{}) {
-		return s, err
+	if files, socketErr := filesBeside(socket); socketErr == nil {
+		if page, _ := files.readPage(); page != (leasePage{}) {
+			return status{Epoch: page.Epoch, Decree: page.Decree}, nil
+		}
 	}
-	return status{Epoch: page.Epoch, Decree: page.Decree}, nil
+	return s, err
 }
 
 func unusable(err, refused error) error {
@@ -126,23 +132,28 @@ func unusable(err, refused error) error {
 	return fmt.Errorf("cannot use the status files (%w), and cannot %v", err, refused)
 }
 
-// openBeside opens a file in the socket's directory. It must belong to owner, unless that is nil.
-func openBeside(socket, name string, owner *uint32) (publicFile, error) {
-	directory, _ := filepath.Split(socket)
+func (f publicFiles) open(name string) (publicFile, error) {
+	directory, _ := filepath.Split(f.socket)
 	file, err := openUntrusted(directory + name)
-	if err == nil && owner != nil && file.owner != *owner {
+	if err == nil && f.hasSocket && file.owner != f.owner {
 		file.close()
-		return publicFile{}, os.ErrPermission
+		return publicFile{}, &os.PathError{Op: "open", Path: directory + name, Err: errOtherOwner}
 	}
 	return file, err
 }
 
 // lastStatus returns the contents of status.json, however old they are. Its maps and slices are shared.
-func lastStatus(socket string) (status, error) { return readStatus(socket, nil, 0) }
+func lastStatus(socket string) (status, error) {
+	files, err := filesBeside(socket)
+	if err != nil {
+		return status{}, err
+	}
+	return files.readStatus(0)
+}
 
-// readStatus is like lastStatus. It also notes the revision that the lease page had before this call.
-func readStatus(socket string, owner *uint32, revision uint64) (status, error) {
-	file, err := openBeside(socket, "status.json", owner)
+// readStatus also notes the revision that the lease page had before this call, unless that is 0.
+func (f publicFiles) readStatus(revision uint64) (status, error) {
+	file, err := f.open("status.json")
 	if err != nil {
 		return status{}, err
 	}
@@ -154,7 +165,7 @@ func readStatus(socket string, owner *uint32, revision uint64) (status, error) {
 	if err := file.fill(data); err != nil {
 		return status{}, err
 	}
-	return parseStatus(socket, data, revision)
+	return parseStatus(f.socket, data, revision)
 }
 
 type parsedFile struct {
@@ -183,6 +194,7 @@ func parseStatus(socket string, data []byte, revision uint64) (status, error) {
 	if err := json.Unmarshal(data, &s); err != nil {
 		return status{}, err
 	}
+	s.hasExited = s.Leader == "" && (s.Cause == "stopped" || s.Cause == "removed")
 	if len(parsedFiles) > mostParsedFiles {
 		parsedFiles = map[string]parsedFile{}
 	}
@@ -190,17 +202,16 @@ func parseStatus(socket string, data []byte, revision uint64) (status, error) {
 	return s, nil
 }
 
-func (s status) hasExited() bool {
-	return s.Leader == "" && (s.Cause == "stopped" || s.Cause == "removed")
-}
-
 func (s status) hasAnswerOf(page leasePage) bool {
 	return page.role() == s.Role && page.Epoch == s.Epoch && page.isOfBoot(s.BootID)
 }
 
 func (s status) confirmedUntil(page leasePage) time.Duration {
-	if !s.hasAnswerOf(page) {
+	if s.hasExited || !s.hasAnswerOf(page) {
 		return 0
+	}
+	if s.Leader == "" {
+		return s.RefreshBy
 	}
 	if page.Decree == s.Decree {
 		return page.ValidUntil

@@ -26,7 +26,7 @@ type MemberList struct {
 // as [GetView].
 func GetMembers(ctx context.Context, options ...Option) (MemberList, error) {
 	path := settingsOf(options).socket
-	if s, isCurrent := currentStatus(path, true); isCurrent && ctx.Err() == nil {
+	if s, isCertain, _ := readFiles(path, true); isCertain && ctx.Err() == nil {
 		// Under a leader, electd may have renewed the list since it wrote the file.
 		if list := s.memberList(); list.IsCurrent || s.Leader == "" {
 			return list, nil

@@ -33,8 +33,8 @@ type leasePage struct {
 }
 
 // readPage returns the zero value for a page that is half written, or of another boot.
-func readPage(socket string, owner *uint32) (leasePage, error) {
-	file, err := openBeside(socket, "lease", owner)
+func (f publicFiles) readPage() (leasePage, error) {
+	file, err := f.open("lease")
 	if err != nil {
 		return leasePage{}, err
 	}

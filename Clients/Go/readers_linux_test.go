@@ -129,21 +129,22 @@ func (f *fixture) needDisk() {
 }
 
 func (f *fixture) tamper(r row) {
-	switch {
-	case r.Socket != "":
+	if r.Socket != "" {
 		must(f.T, os.Rename(f.socket, f.directory+r.Socket))
 		f.socket = f.directory + r.Socket
-	case r.Link != "":
+	}
+	if r.Link != "" {
 		must(f.T, os.Rename(f.directory+r.Link, f.directory+"target"))
 		must(f.T, os.Symlink("target", f.directory+r.Link))
-	case r.Truncate != "":
+	}
+	if r.Truncate != "" {
 		must(f.T, os.Truncate(f.directory+r.Truncate, 0))
-	case r.Delete != "":
+	}
+	if r.Delete != "" {
 		must(f.T, os.Remove(f.directory+r.Delete))
-	case r.Chown != "":
-		if os.Chown(f.directory+r.Chown, os.Geteuid()+1, -1) != nil {
-			f.Skip("needs root")
-		}
+	}
+	if r.Chown != "" && os.Chown(f.directory+r.Chown, os.Geteuid()+1, -1) != nil {
+		f.Skip("needs root")
 	}
 }
 
@@ -158,7 +159,7 @@ func consume(m *Member) string {
 
 func (f *fixture) expect(viewResult, membersResult string) {
 	compare := func(text string, err error, result string) {
-		if errors.Is(err, syscall.ECONNREFUSED) {
+		if errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, syscall.ENOENT) {
 			text = "socket"
 		}
 		if text != f.table.Results[result] {

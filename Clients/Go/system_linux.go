@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"syscall"
@@ -69,11 +70,21 @@ func (f publicFile) fill(buffer []byte) error {
 	return err
 }
 
-// socketOwner does not follow a link.
-func socketOwner(path string) (owner uint32, isSocket bool) {
+func filesBeside(socket string) (publicFiles, error) {
 	var entry syscall.Stat_t
-	err := syscall.Lstat(path, &entry)
-	return entry.Uid, err == nil && entry.Mode&syscall.S_IFMT == syscall.S_IFSOCK
+	err := syscall.Lstat(socket, &entry)
+	if err == syscall.ENOENT {
+		return publicFiles{socket: socket}, nil
+	}
+	kind := entry.Mode & syscall.S_IFMT
+	if kind == syscall.S_IFLNK {
+		err = syscall.Stat(socket, &entry)
+	}
+	if err != nil {
+		return publicFiles{}, &os.PathError{Op: "stat", Path: socket, Err: err}
+	}
+	isUsual := kind == syscall.S_IFSOCK && filepath.Base(socket) == "electd.sock"
+	return publicFiles{socket: socket, owner: entry.Uid, hasSocket: true, isUsualSocket: isUsual}, nil
 }
 
 func (f publicFile) isInMemory() bool {

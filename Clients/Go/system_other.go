@@ -27,7 +27,7 @@ func (publicFile) fill([]byte) error { return os.ErrInvalid }
 
 func (publicFile) isInMemory() bool { return false }
 
-func socketOwner(string) (uint32, bool) { return 0, false }
+func filesBeside(string) (publicFiles, error) { return publicFiles{}, os.ErrNotExist }
 
 func inodeOf(string) uint64 { return 0 }
 

@@ -42,14 +42,13 @@ type View struct {
 // With [Wait], it waits for a leader first.
 func GetView(ctx context.Context, options ...Option) (View, error) {
 	settings := settingsOf(options)
-	s, isCurrent := currentStatus(settings.socket, false)
-	var err error
+	s, isCertain, err := readFiles(settings.socket, false)
 	switch {
 	case ctx.Err() != nil:
 		return View{}, noAnswer(settings.socket, ctx.Err())
-	case settings.wait > 0 && (!isCurrent || s.Leader == ""):
+	case settings.wait > 0 && (!isCertain || s.Leader == ""):
 		s, err = waitForLeader(ctx, settings.socket, settings.wait)
-	case !isCurrent:
+	case !isCertain:
 		s, err = askForStatus(ctx, settings.socket, replyTimeout)
 	}
 	if s.Leader != "" {
@@ -242,6 +241,9 @@ type status struct {
 		Role      string
 		Drained   bool
 	}
+	// Whether status.json was the daemon's last word. A withdrawn leader looks the same, if its decree
+	// has removed a member.
+	hasExited bool
 }
 
 func (s status) view() View {

@@ -20,9 +20,8 @@ const (
 func waitForLeader(ctx context.Context, path string, wait time.Duration) (status, error) {
 	end := noteMiss(path, time.Now()).Add(wait)
 	for {
-		var err error
-		s, isCurrent := currentStatus(path, false)
-		if !isCurrent {
+		s, isCertain, err := readFiles(path, false)
+		if !isCertain {
 			replyTime := shorter(replyTimeout, longer(time.Until(end), shortestWaitReplyTime))
 			s, err = askForStatus(ctx, path, replyTime)
 		}

@@ -40,79 +40,100 @@ const parsedFiles = new Map();
 /** @typedef {{name: string, addresses: string[], labels: Record<string, string>, up: boolean}} Entry */
 
 /**
- * Returns the status if the files are as good as a reply of the daemon. In every case of doubt it returns
- * nothing, and the caller must ask the socket.
+ * The files beside a socket, which every user may read.
+ * @typedef {object} Files
+ * @property {string} socket
+ * @property {number} [owner] the user to whom they must belong
+ * @property {boolean} isUsualSocket whether the socket is the one that electd makes beside them
+ */
+
+/**
+ * Without the check of the owner, anybody could plant files beside a forwarded socket. A missing socket, as during
+ * a restart, rules out no owner, because whoever could plant the files could then make the socket too.
  * @param {string} socket
- * @param {{needsTimes?: boolean}} options without `needsTimes`, the times in the result may be outdated
+ * @returns {Files}
+ */
+function filesBeside(socket) {
+  const entry = fs.lstatSync(socket, { throwIfNoEntry: false });
+  const owner = entry?.isSymbolicLink() ? fs.statSync(socket).uid : entry?.uid;
+  return { socket, owner, isUsualSocket: Boolean(entry?.isSocket()) && basename(socket) === "electd.sock" };
+}
+
+/**
+ * Reads both files, as ../readers.json specifies. `validUntil` is 0 if they give no valid answer, and `isCertain`
+ * says whether they are as good as a reply of the daemon.
+ *
+ * status.json has the details, but it can outlive its daemon, and is refreshed only a few times in a lease.
+ * So it names a leader only as long as the lease page confirms that leadership.
+ * @param {string} socket
+ * @param {boolean} needsTimes otherwise the times in the status may be outdated
+ */
+function readFiles(socket, needsTimes) {
+  const files = filesBeside(socket);
+  let began = 0;
+  for (;;) {
+    const { status, page } = readBoth(files, needsTimes);
+    const validUntil = page ? confirmedUntil(status, page) : 0;
+    const now = boottime() * 1e6;
+    if (now < validUntil) {
+      return { status, page, validUntil, isCertain: files.isUsualSocket && page?.decree === status.decree };
+    }
+    // An answer that has expired during the reading may show only that this process was paused.
+    if (!(validUntil > began)) return { status, page, validUntil: 0, isCertain: false };
+    began = now;
+  }
+}
+
+/**
+ * Skips status.json if the page shows that only its times have changed, because a view with a leader needs none
+ * of them.
+ * @param {Files} files
+ * @param {boolean} needsTimes
+ */
+function readBoth(files, needsTimes) {
+  const page = needsTimes ? undefined : readBeside(files, "lease", readPage);
+  const last = parsedFiles.get(files.socket);
+  const isUnchanged = page && last?.revision && last.revision === page.statusRevision;
+  if (isUnchanged && last.status.leader && hasAnswerOf(page, last.status) && page.decree === last.status.decree) {
+    // systemd deletes the file when electd has failed.
+    const path = pathBeside(files.socket, "status.json");
+    check(fs.lstatSync(path), path, files);
+    return { status: last.status, page };
+  }
+  // electd writes the page first. In this order, the page is never older than the file.
+  return { status: readStatus(files, page?.statusRevision), page: readBeside(files, "lease", readPage) };
+}
+
+/**
+ * Returns the status if it is certain, and otherwise nothing, so that the caller asks the socket.
+ * @param {string} socket
+ * @param {{needsTimes?: boolean}} options
  * @returns {Status | undefined}
  */
-function currentStatus(socket, { needsTimes } = {}) {
+function currentStatus(socket, { needsTimes = false } = {}) {
   try {
-    const entry = fs.lstatSync(socket);
-    if (!entry.isSocket() || basename(socket) !== "electd.sock") return undefined;
-    // Without the check of the owner, anybody could plant files beside a forwarded socket.
-    const page = readBeside(socket, "lease", readPage, entry.uid);
-    if (!page) return undefined;
-    const unchanged = needsTimes ? undefined : unchangedStatus(socket, entry.uid, page);
-    if (unchanged) return unchanged;
-    const status = lastStatus(socket, entry.uid, page.statusRevision);
-    return confirms(page, status) ? status : undefined;
+    const { status, isCertain } = readFiles(socket, needsTimes);
+    return isCertain ? status : undefined;
   } catch {
     return undefined;
   }
 }
 
 /**
- * Returns the last status without reading the file, if it names a leader, and the page shows that only its times
- * have changed.
- * @param {string} socket
- * @param {number} owner
- * @param {import("./page.js").Page} page
- */
-function unchangedStatus(socket, owner, page) {
-  const last = parsedFiles.get(socket);
-  if (!last?.status.leader || !last.revision || last.revision !== page.statusRevision) return undefined;
-  // systemd deletes the file when electd has failed.
-  const entry = fs.lstatSync(pathBeside(socket, "status.json"));
-  return entry.isFile() && entry.uid === owner && confirms(page, last.status) ? last.status : undefined;
-}
-
-/**
- * @param {import("./page.js").Page} page
- * @param {Status} status
- */
-function confirms(page, status) {
-  if (!hasAnswerOf(page, status) || page.decree !== status.decree || hasExited(status)) return false;
-  const end = status.leader ? page.validUntil : (status.refresh_by_boottime_ns ?? 0);
-  return boottime() < end / 1e6;
-}
-
-/**
- * Answers from the files that every user may read, after the socket has refused this process. The result
- * names no leader in every case of doubt. An error has the refusal's code only if waiting cannot help.
- *
- * status.json has the details, but it can outlive its daemon, and is refreshed only a few times in a lease.
- * So it names a leader only as long as the lease page confirms that leadership.
+ * Answers from the files after the socket has refused this process. The result names no leader in every case of
+ * doubt. An error has the refusal's code only if waiting cannot help.
  * @param {string} socket
  * @param {NodeJS.ErrnoException} refusal
  * @returns {Status}
  */
 function publicStatus(socket, refusal) {
-  for (;;) {
-    const began = boottime();
-    // electd writes the page first. In this order, the page is never older than the file.
-    const status = explained(refusal, () => lastStatus(socket));
-    if (hasExited(status)) {
-      const message = `electd is not running here: status.json says '${status.cause}'`;
-      throw Object.assign(new Error(message), { code: "ECONNREFUSED" });
-    }
-    const page = explained(refusal, () => readBeside(socket, "lease", readPage));
-    if (!page || !isOfBoot(page, status.boot_id)) return { ...status, leader: null, members_until_boottime_ns: 0 };
-    const validUntil = confirmedUntil(status, page);
-    if (boottime() < validUntil / 1e6) return { ...status, valid_until_boottime_ns: validUntil };
-    // An answer that has expired during the reading may show only that this process was paused.
-    if (validUntil / 1e6 <= began) return { ...status, leader: null };
+  const { status, page, validUntil } = explained(refusal, () => readFiles(socket, true));
+  if (hasExited(status)) {
+    const message = `electd is not running here: status.json says '${status.cause}'`;
+    throw Object.assign(new Error(message), { code: "ECONNREFUSED" });
   }
+  if (!page || !isOfBoot(page, status.boot_id)) return { ...status, leader: null, members_until_boottime_ns: 0 };
+  return validUntil ? { ...status, valid_until_boottime_ns: validUntil } : { ...status, leader: null };
 }
 
 /**
@@ -126,7 +147,8 @@ function publicStatusOrUnsure(socket, refusal) {
   try {
     return publicStatus(socket, refusal);
   } catch (error) {
-    const page = Object(error).code === "ENOENT" && explained(refusal, () => readBeside(socket, "lease", readPage));
+    if (Object(error).code !== "ENOENT") throw error;
+    const page = explained(refusal, () => readBeside(filesBeside(socket), "lease", readPage));
     if (!page) throw error;
     return {
       self: "",
@@ -148,23 +170,29 @@ function publicStatusOrUnsure(socket, refusal) {
 /**
  * Returns the contents of status.json, however old they are. The result is shared, so do not modify it.
  * @param {string} socket
- * @param {number} [owner]
+ */
+function lastStatus(socket) {
+  return readStatus(filesBeside(socket));
+}
+
+/**
+ * @param {Files} files
  * @param {bigint} [revision] the one that the lease page had before this call
  * @returns {Status}
  */
-function lastStatus(socket, owner, revision) {
-  const bytes = readBeside(socket, "status.json", (descriptor, _, size) => {
+function readStatus(files, revision) {
+  const bytes = readBeside(files, "status.json", (descriptor, _, size) => {
     const buffer = Buffer.allocUnsafe(Math.min(size, LONGEST_STATUS));
     return buffer.subarray(0, fs.readSync(descriptor, buffer, 0, buffer.length, 0));
-  }, owner);
-  const last = parsedFiles.get(socket);
+  });
+  const last = parsedFiles.get(files.socket);
   if (last?.bytes.equals(bytes)) {
     last.revision = revision ?? last.revision;
     return last.status;
   }
   const status = JSON.parse(bytes.toString());
   if (parsedFiles.size > MOST_PARSED_FILES) parsedFiles.clear();
-  parsedFiles.set(socket, { bytes, status, revision });
+  parsedFiles.set(files.socket, { bytes, status, revision });
   return status;
 }
 
@@ -186,7 +214,8 @@ function hasAnswerOf(page, status) {
  * @param {import("./page.js").Page} page
  */
 function confirmedUntil(status, page) {
-  if (!hasAnswerOf(page, status)) return 0;
+  if (hasExited(status) || !hasAnswerOf(page, status)) return 0;
+  if (!status.leader) return status.refresh_by_boottime_ns ?? 0;
   // Do not extend a file of an earlier decree, or a daemon that cannot replace it would publish old labels forever.
   return page.decree === status.decree ? page.validUntil : Math.min(page.validUntil, status.valid_until_boottime_ns);
 }
@@ -202,21 +231,31 @@ function pathBeside(socket, name) {
 /**
  * Opens a file without trusting the user electd, who can replace it with a FIFO or a link to any file.
  * @template T
- * @param {string} socket
+ * @param {Files} files
  * @param {string} name
  * @param {(descriptor: number, path: string, size: number) => T} read
- * @param {number} [owner] the user to whom the file must belong
  */
-function readBeside(socket, name, read, owner) {
-  const path = pathBeside(socket, name);
+function readBeside(files, name, read) {
+  const path = pathBeside(files.socket, name);
   const descriptor = fs.openSync(path, fs.constants.O_RDONLY | fs.constants.O_NONBLOCK | fs.constants.O_NOFOLLOW);
   try {
-    const { uid, size } = fs.fstatSync(descriptor);
-    if (owner !== undefined && uid !== owner) throw new Error(`${path} belongs to another user than the socket`);
-    return read(descriptor, path, size);
+    const entry = fs.fstatSync(descriptor);
+    check(entry, path, files);
+    return read(descriptor, path, entry.size);
   } finally {
     fs.closeSync(descriptor);
   }
+}
+
+/**
+ * Waiting may cure either fault. For example, systemd's socket belongs to root for a moment.
+ * @param {fs.Stats} entry
+ * @param {string} path
+ * @param {Files} files
+ */
+function check(entry, path, { owner }) {
+  if (!entry.isFile()) throw new Error(`${path} is not a regular file`);
+  if (owner !== undefined && entry.uid !== owner) throw new Error(`${path} belongs to another user than the socket`);
 }
 
 /**

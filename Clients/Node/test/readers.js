@@ -55,17 +55,17 @@ function tamper(directory, row) {
   if (row.socket) fs.renameSync(`${directory}/electd.sock`, `${directory}/${row.socket}`);
   if (row.truncate) fs.truncateSync(`${directory}/${row.truncate}`);
   if (row.delete) fs.unlinkSync(`${directory}/${row.delete}`);
-  if (row.chown) fs.chownSync(`${directory}/${row.chown}`, 1, -1);
   if (row.link) {
     fs.renameSync(`${directory}/${row.link}`, `${directory}/target`);
     fs.symlinkSync("target", `${directory}/${row.link}`);
   }
+  if (row.chown) fs.chownSync(`${directory}/${row.chown}`, 1, -1);
 }
 
 const describe = ({ name, host, labels, up, isLocal }) => [name, host, labels.port, up, isLocal].join();
 
 async function expectResults(socket, row) {
-  const refused = (error) => [error.code === "ECONNREFUSED" ? "socket" : error];
+  const refused = (error) => [["ECONNREFUSED", "ENOENT"].includes(error.code) ? "socket" : error];
   const view = await getView({ socket }).then(
     ({ epoch, leader, members }) => [epoch, leader ? describe(leader) : "unknown", ...members.map(describe)],
     refused,

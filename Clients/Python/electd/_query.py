@@ -10,8 +10,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from ._calls import Error, Steps, is_temporary
-from ._current import current_view
-from ._files import ask_or_read
+from ._files import ask_or_read, current_view
 from ._page import now
 from ._view import View, view_of
 

@@ -90,7 +90,7 @@ def result_of(query: Callable[..., electd.View | electd.MemberList], path: Path)
     try:
         result = query(socket=path)
     except electd.Unreachable as error:
-        assert error.parameters["errno"] == errno.ECONNREFUSED
+        assert error.parameters["errno"] == (errno.ECONNREFUSED if path.exists() else errno.ENOENT)
         return "socket"
     if isinstance(result, electd.View):
         first = f"{result.epoch} {describe(result.leader) if result.leader else 'unknown'}"
