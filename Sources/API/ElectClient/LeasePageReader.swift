@@ -236,7 +236,7 @@ public struct LeasePageReader: ~Copyable {
 
     /// Opens the lease page. The user `electd` could replace it with a symbolic link to any file,
     /// so root opens it through `Directory`, which follows no links in another user's directory.
-    static func openFile(_ path: String) throws(SystemError) -> File {
+    private static func openFile(_ path: String) throws(SystemError) -> File {
         guard effectiveUser() == 0, path == self.path(beside: path) else {
             return try File.open(path)
         }

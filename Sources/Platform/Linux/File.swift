@@ -30,10 +30,11 @@ public struct File: ~Copyable, Sendable {
         File(try OwnedDescriptor.open(path, access.flag, path: path), path: path)
     }
 
-    /// Opens a file for reading, but only if it belongs to this user, and is no symbolic link.
-    package static func open(_ path: String, ownedBy owner: UserID) throws(SystemError) -> File {
+    /// Opens a file for reading, but only if it is no symbolic link. Throws `EPERM` if an owner is
+    /// given, and the file has another.
+    package static func open(_ path: String, ownedBy owner: UserID?) throws(SystemError) -> File {
         let opened = try OwnedDescriptor.open(path, CLINUX_READ_ONLY | CLINUX_NO_FOLLOW, path: path)
-        guard try opened.status(path: path).userID == owner else {
+        if let owner, try opened.status(path: path).userID != owner {
             throw SystemError("open", path, .notPermitted)
         }
         return File(opened, path: path)

@@ -598,6 +598,18 @@ def strangers_believe_only_valid_files(commands, publish):
 
 
 @pytest.mark.case
+@pytest.mark.parametrize("name", ["status.json", "lease"])
+def strangers_ignore_the_files_of_another_user(cluster, commands, publish, name):
+    """anybody could have planted them beside a forwarded socket"""
+    local, strangers = cluster.hosts[0], behind(outside_the_group(), commands)
+    assert leaders(strangers) == {"n1"}
+    os.chown(local.runtime / name, someone().pw_uid, -1)
+    assert leaders(strangers) == {"error"}
+    status, output = local.electctl("status", inside=outside_the_group())
+    assert status != 0 and f"cannot use {name} (it belongs to another user than the socket)" in output, output
+
+
+@pytest.mark.case
 def unusable_files_end_the_reading(cluster, commands, publish):
     """waiting would not help, so follow fails with the cause; Swift reports an unknown leader if it can read them"""
 

@@ -144,7 +144,9 @@ struct ReaderTableTests {
     }
 
     private func result(of query: () async throws -> String) async throws -> String {
-        do { return try await query() } catch ClientError.unreachable(_, .connectionRefused) {
+        do { return try await query() } catch let error as ClientError
+            where error.socketWithoutDaemon != nil
+        {
             return "socket"
         }
     }
