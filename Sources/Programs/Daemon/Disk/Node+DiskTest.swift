@@ -15,8 +15,8 @@ extension Node {
     func testDisk(at now: Instant) { writer.testDisk(writing: isVoter, at: now) }
 
     func reportDisk(at now: Instant) {
-        guard canStore != (writer.fault(at: now) == nil) else { return }
-        canStore.toggle()
+        let canStore: Bool = writer.fault(at: now) == nil
+        guard canStore != replica.inspect({ $0.canStore }) else { return }
         step(.asked(.reportDisk(canStore: canStore)), at: now)
         writeFiles(at: now)
     }
