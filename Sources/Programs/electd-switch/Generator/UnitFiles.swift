@@ -172,14 +172,19 @@ struct UnitFiles {
         return own?["Type"] == "oneshot" || (own?["ExecStart"] == nil && !isGenerated)
     }
 
-    /// Whether the unit sets up a disk, or is ordered directly before any mount or disk. Only systemd
-    /// knows which mounts then follow it, because it orders mounts by their paths and devices, and
-    /// expands all specifiers.
-    func providesDisk(_ unit: UnitName) -> Bool {
-        let later: [UnitName] =
-            (texts[unit]?.names("Before") ?? []) + facts.filter { $1.after.contains(unit) }.keys
-        return later.contains { [.mount, .automount, .device].contains($0.kind) }
-            || (later + [unit]).contains { Self.diskTemplates.contains($0.prefix) }
+    /// Those of the units that set up a disk, or are ordered directly before any mount or disk. Only
+    /// systemd knows which mounts then follow them, because it orders mounts by their paths and
+    /// devices, and expands all specifiers.
+    func diskProviders(among units: [UnitName]) -> [UnitName] {
+        func isDisk(_ unit: UnitName) -> Bool {
+            [.mount, .automount, .device].contains(unit.kind)
+                || Self.diskTemplates.contains(unit.prefix)
+        }
+        let awaited = Set(facts.filter { isDisk($0.key) }.flatMap(\.value.after))
+        return units.filter { unit in
+            awaited.contains(unit) || Self.diskTemplates.contains(unit.prefix)
+                || (texts[unit]?.names("Before") ?? []).contains(where: isDisk)
+        }
     }
 
     /// Whether the service is certain to start a container that would outlive a kill of the unit.
