@@ -23,9 +23,11 @@ static int open_at(int directory, const char *path, int how, uint32_t mode) {
     return fd < 0 ? -errno : fd;
 }
 
-// A link to /dev/null masks a unit or a drop-in.
+// The device number of /dev/null. A link to it masks a unit or a drop-in.
+enum { null_major = 1, null_minor = 3 };
+
 static int is_harmless(const struct stat *file, int how) {
-    if (S_ISCHR(file->st_mode)) return file->st_rdev == makedev(1, 3);
+    if (S_ISCHR(file->st_mode)) return file->st_rdev == makedev(null_major, null_minor);
     if (S_ISFIFO(file->st_mode)) return !(how & O_NONBLOCK);
     return S_ISREG(file->st_mode) || S_ISDIR(file->st_mode);
 }
@@ -79,11 +81,10 @@ int clinux_rename(int directory, const char *from, const char *to) {
 }
 
 int clinux_open_pipe(const char *path) {
-    enum { pipefs_magic = 0x50495045 };
     int handle = open_at(AT_FDCWD, path, O_PATH, 0);
     if (handle < 0) return handle;
     struct statfs system;
-    int is_pipe = fstatfs(handle, &system) == 0 && system.f_type == pipefs_magic;
+    int is_pipe = fstatfs(handle, &system) == 0 && system.f_type == PIPEFS_MAGIC;
     char checked[32];
     snprintf(checked, sizeof checked, "/proc/self/fd/%d", handle);
     int fd = is_pipe ? open_at(AT_FDCWD, checked, O_WRONLY | O_NONBLOCK, 0) : -EINVAL;
