@@ -90,7 +90,7 @@ import Testing
         #expect(!host.replica.sendsHeartbeats)
     }
 
-    @Test("nor a leader that goes deaf before its decree is on disk")
+    @Test("an old outage does not let a leader bind the voters if it goes deaf before its write")
     func deafAtOnce() {
         var isDeaf = false
         var host = ThreeVoters.candidate(disk: .held) { isDeaf ? nil : ThreeVoters.willing($0, $1) }

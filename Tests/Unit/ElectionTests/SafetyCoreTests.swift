@@ -65,7 +65,7 @@ import Testing
         #expect(early == nil && late != nil)
     }
 
-    @Test("nor does a decree bring in voters that are not bound for as long (R18)")
+    @Test("while a deleted page says leader, no decree brings in unbound voters (R18)")
     mutating func lostPageAndNewVoters() throws {
         try loseLeadersPage()
         try stand(a)
@@ -88,7 +88,7 @@ import Testing
         #expect(decree?.slot == 3)
     }
 
-    @Test("nor does a decree name another leader, which would end the wait (R18)")
+    @Test("while a deleted page says leader, no decree names another leader (R18)")
     mutating func lostPageAndSuccessor() throws {
         let end = try loseLeadersPage()
         try stand(a)

@@ -145,7 +145,7 @@ import Testing
         #expect(host.jobs.local.unreadyReason?.code == .program)
     }
 
-    @Test("the same holds for a program that exits because electd stops")
+    @Test("a program that exits because electd stops does not change the reason for the move")
     func exitsForStop() {
         host.change { $0.jobs.hold(2) }
         host.change { $0.jobs.stop() }
