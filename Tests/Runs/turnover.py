@@ -8,7 +8,6 @@ Only `create` and `join` change the members. Each host runs the job and watches 
 
 import contextlib
 import random
-import re
 import signal
 import subprocess
 import sys
@@ -70,10 +69,11 @@ class Turnover:
     def may_go(self) -> list[Host]:
         """The observers; and the voters too, if the last ones are known to be down and a host may fail."""
         leader, names = self.leader(), {host.name for host in self.running}
-        members = leader.status()["members"]
+        status = leader.status()
+        members, quorum = status["members"], status["quorum"]
         voters = {member["name"] for member in members if member["role"] == "voter"}
         is_known = all(member["name"] in names for member in members if member["up"])
-        if is_known and re.search(r"\d hosts? may fail", leader.electctl("status")[1]):
+        if is_known and quorum["reachable"] > quorum["needed"]:
             return list(self.running)
         return [host for host in self.running if host.name not in voters]
 
