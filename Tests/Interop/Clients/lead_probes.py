@@ -10,6 +10,7 @@ import contextlib
 import fcntl
 import grp
 import os
+import pathlib
 import signal
 import subprocess
 import sys
@@ -132,35 +133,57 @@ def only_an_ending_lease_ends_the_process(host, commands):
         assert probes.counts("exiting") == {1}
 
 
-def exits_after_a_stall(host: Host, commands: dict[str, list[str]]) -> set[str]:
-    """Stalls probes whose work is slow to stop, until their lease is over. Returns those that then exit."""
-    for name in commands:
-        (host.directory / name).unlink(missing_ok=True)
-    with Probes(host, commands) as probes:
-        probes.wait_for("working")
-        host.send(signal.SIGSTOP)
-        probes.wait_for("stopping")
-        host.send(signal.SIGCONT)
-        probes.send(signal.SIGSTOP)
-        eventually("a renewal", lambda: electd.Lease().epoch(guard=LEASE / 2))
-        outlast_the_lease(host)
-        probes.send(signal.SIGCONT)
-        time.sleep(0.5)  # an exit would come now
-        return {name for name, process in zip(commands, probes.processes, strict=True) if process.poll() is not None}
+def busy_seconds(*processes: subprocess.Popen[bytes]) -> float:
+    """The time for which the threads of these processes have used a processor, or waited for one."""
+    files = [file for process in processes for file in pathlib.Path(f"/proc/{process.pid}/task").glob("*/schedstat")]
+    return sum(int(field) for file in files for field in file.read_text().split()[:2]) / 1e9
 
 
 @pytest.mark.case
 def a_stall_does_not_end_the_process(host: Host, commands: dict[str, list[str]]) -> None:
     """if the lease was renewed in the meantime"""
+    # Go and Node cannot map the lease page, and rightly give up unless electd confirms the renewal within 50 ms. So the
+    # test excuses them if the processor accounts for most of that time, and only then. It has ten probes of each, to
+    # find a fault that does not show in every stall.
+    asking = {
+        f"{language}-{number}": ["env", f"PROBE_SUFFIX=-{number}", *commands[language]]
+        for number in range(10)
+        for language in ("Go", "Node")
+    }
+    mapping = {language: commands[language] for language in ("Python", "Swift")}
+
+    def has_overrun(name: str) -> bool:
+        return "overrun" in (host.directory / name).read_text()
+
     host.start()
-    exits = exits_after_a_stall(host, commands)
-    # Go and Node cannot read the lease page, and rightly exit unless electd confirms the renewal within 50 ms.
-    # A busy machine sometimes takes longer, so they get more tries.
-    assert exits <= {"Go", "Node"}
-    for _ in range(4):
-        if exits:
-            exits = exits_after_a_stall(host, {name: commands[name] for name in sorted(exits)})
-    assert not exits
+    with Probes(host, asking, PROBE_CALLBACK="1") as askers:
+        askers.wait_for("working")
+        askers.send(signal.SIGSTOP)
+        with Probes(host, mapping) as probes:
+            probes.wait_for("working")
+            host.send(signal.SIGSTOP)
+            probes.wait_for("stopping")
+            host.send(signal.SIGCONT)
+            probes.send(signal.SIGSTOP)
+            eventually("a renewal", lambda: electd.Lease().epoch(guard=LEASE / 2))
+            outlast_the_lease(host)
+            probes.send(signal.SIGCONT)
+
+            for name, process in zip(asking, askers.processes, strict=True):
+                before, end = busy_seconds(process, host.process), time.monotonic() + 0.25
+                process.send_signal(signal.SIGCONT)
+                while time.monotonic() < end and not has_overrun(name):
+                    time.sleep(0.005)
+                process.send_signal(signal.SIGSTOP)  # or it would delay the next probes
+                if has_overrun(name):
+                    # Linux counts a wait only when it is over, so let the daemon run first.
+                    last = host.page().valid_until
+                    eventually("a renewal", lambda last=last: host.page().valid_until > last)
+                    busy = busy_seconds(process, host.process) - before
+                    print(f"   {name} has given up, with {busy:.3f} s of work and of waiting for a processor")
+                    assert busy > 0.04, f"{name} has given up without a reason"
+            assert {name.partition("-")[0] for name in asking if not has_overrun(name)} == {"Go", "Node"}
+            assert all(process.poll() is None for process in probes.processes + askers.processes)
 
 
 @contextlib.contextmanager
