@@ -49,6 +49,9 @@ public struct Electd: ~Copyable {
     /// Called once for each reply that takes longer than `after`.
     package var delayNotice: (after: TimeSpan, call: () -> Void)?
 
+    /// Whether electd has marked its last refusal as one that may pass in a moment.
+    package private(set) var isRefusalTemporary = false
+
     private let socket: String
     /// Nil before the first call and after a failure.
     private var connection: Connection?
@@ -260,6 +263,7 @@ public struct Electd: ~Copyable {
         } catch {
             // electd closes the connection after `Busy`.
             if case .busy = error { connection = nil }
+            if case .refused = error { isRefusalTemporary = TemporaryRefusal.isMarked(message) }
             throw .answered(error)
         }
     }

@@ -80,7 +80,10 @@ struct ChangeTests {
     func refusedForNow() throws {
         let server = try SocketUnderTest()
         let caller = try server.connect()
-        let refused = String(decoding: ControlError.refused("db3 lags").reply(), as: UTF8.self)
+        let refused = String(decoding: TemporaryRefusal.reply("db3 lags"), as: UTF8.self)
+        try caller.send(Call(.transfer(Transfer(to: "db3"))))
+        server.control?.answered(server.lastID, .refused("db3 is drained"))
+        #expect(try caller.replies().map { TemporaryRefusal.isMarked(Array($0.utf8)) } == [false])
         try caller.send(Call(.transfer(Transfer(to: "db3"))))
         #expect(!server.wasPatient)
         server.control?.answered(server.lastID, .postponed("db3 lags"))

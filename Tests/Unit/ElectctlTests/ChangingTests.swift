@@ -263,6 +263,29 @@ struct ChangingTests {
         )
     }
 
+    @Test(
+        "unlock tries again after a temporary refusal, and after no other",
+        arguments: [
+            (TemporaryRefusal.reply("in other words"), 0),
+            // COMPAT(0.10.0): its daemon has no flag.
+            (ControlError.refused("too many commands wait; try again in a moment").reply(), 0),
+            (ControlError.refused("in other words").reply(), 5),
+        ]
+    )
+    func postponed(refusal: [UInt8], exit: Int) throws {
+        let status = StatusReply(status: Samples.status()).reply()
+        let made = ChangeReply(decree: 422, epoch: 418).reply()
+        let daemon = try FakeDaemon(in: directory.path) { connection, call in
+            guard case .change = call.request else { return [.send(status)] }
+            // The first connection has asked for the status.
+            return [.send(connection == 1 ? refusal : made)]
+        }
+        let said = try electctl("unlock backup --socket \(daemon.socket)")
+        let changes = daemon.calls.count { if case .change = $0.request { true } else { false } }
+        #expect(changes == (exit == 0 ? 2 : 1))
+        #expect(said.hasSuffix(exit == 0 ? "is not held\nexit 0\n" : "exit 5\n"), "\(said)")
+    }
+
     @Test("transfer --wait waits for the lease of the new leader")
     func transfer() throws {
         let daemon = try FakeDaemon(in: directory.path) { _, call in

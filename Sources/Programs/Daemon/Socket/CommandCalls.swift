@@ -104,7 +104,11 @@ extension ControlServer {
                 command.slot = slot
                 connection.waitsFor = .command(command)
                 replyIfDecided(of: connection)
-            case .refused(let why), .postponed(let why):
+            case .postponed(let why): finish(connection, TemporaryRefusal.reply(why))
+            // An abandoned command reports the last reason for which it was postponed.
+            case .refused(let why) where command.obstacle != nil:
+                finish(connection, TemporaryRefusal.reply(why))
+            case .refused(let why):
                 finish(connection, ControlError.refused(why).reply())
             case .noLeader, .unknown:
                 let reason =

@@ -3,7 +3,6 @@
 import Control
 import ElectClient
 import ElectTypes
-import Election
 import Glibc
 import Linux
 
@@ -296,10 +295,17 @@ struct LockClaimant {
 }
 
 extension ClientError {
+    /// What `changeClaims` throws for a temporary refusal. Only a full queue postpones a change of
+    /// labels.
+    ///
+    /// COMPAT(0.10.0): its daemon marks no refusal as temporary, but words this one exactly so.
+    static let busyLeader: ClientError = .answered(
+        .refused("too many commands wait; try again in a moment")
+    )
+
     /// Whether the call may succeed after an election, an outage, a restart of electd, or when the
     /// leader is less busy.
     var mayPass: Bool {
-        [.unreachable, .unknown, .timedOut].contains(exitCode)
-            || self == .answered(.refused(Refused.fullQueue))
+        [.unreachable, .unknown, .timedOut].contains(exitCode) || self == .busyLeader
     }
 }

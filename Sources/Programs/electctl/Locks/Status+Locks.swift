@@ -18,7 +18,13 @@ extension LocalDaemon {
         var settings = MemberSettings()
         settings.labels = Labels(labels)
         settings.labelKeys = keys.isEmpty ? [LockLabel.prefix] : keys
-        try make(.setMember(name: host, settings), reportsDelay: false)
+        try change(reportsDelay: false) { electd, timeout throws(ClientError) in
+            do throws(ClientError) {
+                _ = try electd.make(.setMember(name: host, settings), timeout: timeout)
+            } catch .answered(.refused) where electd.isRefusalTemporary {
+                throw .busyLeader
+            }
+        }
     }
 }
 
