@@ -20,6 +20,19 @@ import Testing
         #expect(host.isReady)
     }
 
+    @Test("the first unit gives electd-switch four seconds to start", arguments: [false, true])
+    func firstUnit(leads: Bool) {
+        let host = JobUnderTest(leads: leads)
+        for _ in 1...2 {
+            host.facts.files.hasJob = false
+            host.step()
+            host.pass(60_000)
+            host.facts.files.hasJob = true
+            host.step()
+            host.fails(after: 4000)
+        }
+    }
+
     @Test("an electd-switch that crashes at each start proves nothing")
     func crashes() {
         let host = JobUnderTest()

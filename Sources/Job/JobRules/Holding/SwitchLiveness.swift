@@ -20,6 +20,7 @@ package struct SwitchLiveness {
     /// When the last report expires. The first update sets this even without a report, to give
     /// electd-switch time to connect to a daemon that has just started.
     private var validUntil: Instant?
+    private var hadJob = false
     /// When the daemon noticed that the report had expired. If the whole host has stalled, this is
     /// later than `validUntil`.
     private var missingSince: Instant?
@@ -68,6 +69,9 @@ package struct SwitchLiveness {
 
     /// Returns why this host is not ready; nil if it is.
     mutating func update(_ facts: JobControl.Facts, staysLeader: Bool, at now: Instant) -> String? {
+        // electd-switch does not run on a host without units, so the first unit gives it time to start.
+        if facts.files.hasJob, !hadJob { validUntil = nil }
+        hadJob = facts.files.hasJob
         let end = validUntil ?? now + JobTimeout.switchReport
         validUntil = end
         isSilent = end <= now
