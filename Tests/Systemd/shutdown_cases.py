@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""All hosts shut down cleanly at the same time, as on a signal from a UPS."""
+"""The order of electd's services at shutdown and at boot."""
 
 import pytest
 
 from harness.systemd.fleet import fleet
 from harness.systemd.lab import Machine, at_once
-from harness.systemd.units import INSTALL, installed
+from harness.systemd.units import INSTALL, edit, installed
 
 
 @pytest.mark.case
@@ -20,3 +20,16 @@ def all_hosts_shut_down() -> None:
             machine.run("electctl", "job", "--wait", "--timeout", "20s", check=True)
         at_once(Machine.shut_down, fleet.machines)
     assert leader.file("/var/lib/saved").exists(), "the job was killed before it had saved its data"
+
+
+@pytest.mark.case
+def daemon_starts_after_the_boot() -> None:
+    """with After=multi-user.target on electd.service, a boot has no ordering cycle, and the host can take the job"""
+    machine = fleet.others(fleet.ready())[0]
+    assert "multi-user.target" in machine.show("electd-switch", "Before")["Before"]
+    edit(machine, "electd.service", "[Unit]\nAfter=multi-user.target\n")
+    machine.reboot()
+    machine.run("electctl", "wait-ready", "--timeout", "30s", check=True)
+    assert "ordering cycle" not in machine.journal("-b")
+    fleet.transfer(machine)
+    fleet.job_runs_on(machine)
