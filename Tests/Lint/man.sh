@@ -154,7 +154,8 @@ PYTHONPATH=Tests/Harness python3 -B Tests/Lint/socket_page.py >"$work/said" 2>&1
 silent "man/electd-socket.7: methods"
 
 between man/electd.8 units | tags | xargs -n 1 >"$work/page"
-basename -a Packaging/systemd/*.service Packaging/systemd/*.socket Packaging/systemd/*.target HTTP/*.service >"$work/code"
+basename -a Packaging/systemd/*.service Packaging/systemd/*.socket Packaging/systemd/*.target Packaging/systemd/*.path \
+    HTTP/*.service >"$work/code"
 same "man/electd.8: units"
 
 # citations.py has checked that these sections exist.

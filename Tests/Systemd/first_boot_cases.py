@@ -75,8 +75,8 @@ def joined_at_the_first_boot(image):
 @pytest.mark.case
 @pytest.mark.parametrize("command", ["create trial", "join"])
 def daemon_only_at_the_first_boot(image, command):
-    """with --daemon-only, the first boot ends with one process, and the helpers have never run"""
-    image.write("/root/enrol", f"electctl {command} --daemon-only </root/token\n")
+    """the first boot ends with one process, and the helpers have never run"""
+    image.write("/root/enrol", f"electctl {command} </root/token\n")
     image.boot()
     assert image.is_active("enrol.service"), image.journal("-u", "enrol.service")
     eventually("only the daemon runs", lambda: own_processes(image) == [("electd", "electd")])

@@ -10,7 +10,7 @@ import pytest
 from harness.paths import ROOT
 from harness.systemd.fleet import DIST, fleet, status
 from harness.systemd.setting_up import become, follow_readme, fresh_hosts, job_began_once, readme_hosts, serves
-from harness.systemd.units import invocations, own_processes, write_own_unit
+from harness.systemd.units import edit, invocations, own_processes, write_own_unit
 from harness.waiting import eventually
 
 pytestmark = pytest.mark.machines("installed")
@@ -138,6 +138,11 @@ def remove_from(machine, kind):
     does(machine, KINDS[kind][2])
 
 
+def attach_a_unit(machine):
+    machine.write("/etc/systemd/system/work.service", "[Service]\nExecStart=sleep infinity\n")
+    edit(machine, "electd-leader.target", "[Unit]\nWants=work.service\n")
+
+
 def check_complete(machine):
     """The installation starts at the boot, and has its exception for needrestart."""
     states = machine.run("systemctl", "is-enabled", "electd.service", "electd.socket").stdout.split()
@@ -154,7 +159,9 @@ def helpers_start_only_with_the_daemon(kind):
     copy_files(machine, kind)
     install_from(machine, kind)
     does(machine, "electctl create prod-db")
-    eventually("the helpers start with the daemon", lambda: len(invocations(machine)) == 3)
+    eventually("only the daemon runs", lambda: own_processes(machine) == [("electd", "electd")])
+    attach_a_unit(machine)
+    eventually("the helpers start with the first unit", lambda: len(invocations(machine)) == 3)
     # A first boot applies the presets, and a script may enable the helper.
     does(machine, "systemctl preset-all; systemctl enable --now electd-switch; systemctl disable --now electd")
     machine.reboot()
@@ -176,6 +183,7 @@ def own_unit_gets_the_helpers(kind):
     if kind != "deb":
         does(machine, "systemctl enable electd-switch")
     does(machine, "electctl create prod-db")
+    attach_a_unit(machine)
     machine.reboot()
     eventually("the helpers start at boot with the daemon", lambda: len(invocations(machine)) == 3)
     does(machine, "systemctl preset-all")
@@ -272,7 +280,10 @@ def old_systemctl_meets_masked_helpers():
     remove_from(db1, "deb")
     db1.write("/usr/local/bin/systemctl", OLD_SYSTEMCTL, mode=0o755)
     install_from(db1, "tar")
-    does(db1, "electctl create prod-db --daemon-only; electctl --instance web create --port 7379")
+    does(db1, "systemctl mask electd-switch electd-guard")
+    does(db1, "electctl create prod-db; electctl --instance web create --port 7379")
+    edit(db1, "electd-leader@web.target", "[Unit]\nWants=one-job.service\n")
+    eventually("the guard runs", lambda: db1.is_active("electd-guard@web"))
     # Unlike a stopped unit, a failed one matches a pattern such as electd-guard@*.service.
     does(db1, "systemctl mask electd-switch@web electd-guard@web; systemctl kill -s KILL electd-guard@web")
     eventually("the guard has failed", lambda: db1.show("electd-guard@web", "ActiveState")["ActiveState"] == "failed")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Hosts without leader or follower units, on which electd-switch sleeps or is turned off."""
+"""Hosts whose only unit is disabled, so that electd-switch is idle, and hosts on which it is turned off."""
 
 import json
 import re
@@ -7,7 +7,7 @@ import time
 
 import pytest
 
-from harness.pages import example, read
+from harness.pages import read
 from harness.systemd import ticks
 from harness.systemd.fleet import everywhere, fleet, page
 from harness.systemd.jobs import WANTED
@@ -59,7 +59,7 @@ def switch_process(machine):
     return machine.show("electd-switch.service", "MainPID")["MainPID"]
 
 
-def sleeps(machine):
+def is_idle(machine):
     """Whether electd-switch wakes at most three times in two seconds. With units, it wakes at least eight times."""
     file = f"/proc/{switch_process(machine)}/status"
     text = machine.run("sh", "-c", f"cat {file}; sleep 2; cat {file}", check=True).stdout
@@ -76,12 +76,12 @@ def target_is_up_on(leader):
 
 @pytest.mark.case
 @pytest.mark.ci
-def switch_sleeps_without_units():
-    """electd-switch sleeps without units, but feeds its watchdog, and starts the first unit of either target"""
+def switch_is_idle_without_enabled_units():
+    """an idle electd-switch hardly wakes, but feeds its watchdog, and starts the first unit of either target"""
     leader, follower = disable_job()
     processes = [switch_process(machine) for machine in fleet.machines]
     for machine in (leader, follower):
-        eventually(f"electd-switch sleeps on {machine.name}", lambda machine=machine: sleeps(machine))
+        eventually(f"electd-switch is idle on {machine.name}", lambda machine=machine: is_idle(machine))
     everywhere("systemctl enable job.service", [leader])
     fleet.job_runs_on(leader)
     follower.write("/etc/systemd/system/standby.service", FOLLOWER_UNIT)
@@ -92,7 +92,7 @@ def switch_sleeps_without_units():
 
 @pytest.mark.case
 def empty_target_follows_the_leader():
-    """without units, the leader target still moves at a hand-over and at a failover"""
+    """without enabled units, the leader target still moves at a hand-over and at a failover"""
     leader, follower = disable_job()
     fleet.transfer(follower)
     target_is_up_on(follower)
@@ -114,12 +114,10 @@ def short_steps_reboot_a_host():
 
 
 @pytest.mark.case
-@pytest.mark.example("electd.8", "systemctl stop electd-switch")
-@pytest.mark.example("electd.8", "systemctl unmask")
 def daemon_alone():
-    """with the commands of electd(8) only the daemon runs, also after an upgrade, and units can be added later"""
+    """with masked helpers only the daemon runs, also after an upgrade, and units can be added later"""
     leader, follower = disable_job()
-    everywhere(example("electd.8", "systemctl stop electd-switch"))
+    everywhere(f"systemctl stop {HELPERS}; systemctl mask {HELPERS}")
     # The daemon would miss electd-switch after four seconds.
     time.sleep(5)
     fleet.transfer(follower)
@@ -131,7 +129,7 @@ def daemon_alone():
         doctor = machine.run("electctl", "doctor", "--json", check=True).stdout
         words = [one["word"] for group in json.loads(doctor)["examinations"] for one in group["findings"]]
         assert not [word for word in words if re.search("switch|guard|companion|gate", word)], doctor
-    everywhere(example("electd.8", "systemctl unmask"))
+    everywhere(f"systemctl unmask {HELPERS}; systemctl start {HELPERS}")
     everywhere("systemctl enable job.service")
     fleet.job_runs_on(fleet.agreed())
     assert all(machine.is_active("electd-guard.service") for machine in fleet.machines)

@@ -12,7 +12,7 @@ import pytest
 from harness.paths import ROOT
 from harness.releases import previous_package
 from harness.systemd import ticks
-from harness.systemd.fleet import fleet, next_release, package, page, says_unreachable
+from harness.systemd.fleet import JOB, everywhere, fleet, next_release, package, page, says_unreachable
 from harness.systemd.jobs import UNIT, WANTED, runs_on
 from harness.systemd.lab import command
 from harness.systemd.releases import install_previous_release, purge
@@ -155,7 +155,7 @@ def upgraded_from_the_previous_release():
 @pytest.mark.case
 @pytest.mark.machines("bare")
 def upgrade_keeps_the_masks():
-    """an upgrade keeps the job and any masks, and the helpers do not start without the daemon"""
+    """an upgrade keeps the job and the masks of a host with units, and the helpers do not start without the daemon"""
     leader = install_previous_release()
     standby, masked = fleet.others(leader)
     masked.run("sh", "-ec", f"systemctl stop {HELPERS}; systemctl mask {HELPERS}", check=True)
@@ -176,6 +176,48 @@ def upgrade_keeps_the_masks():
         assert not own_processes(machine)
         machine.run("systemctl", "enable", "--now", "electd", check=True)
         eventually("the helpers start with the daemon", lambda one=machine: len(invocations(one)) == 3)
+
+
+# COMPAT(0.10.0): only that release has --daemon-only.
+@pytest.mark.case
+@pytest.mark.machines("bare")
+def upgrade_without_units():
+    """an upgrade leaves one process for each cluster, and removes only the masks of --daemon-only, once"""
+
+    def masks(machine):
+        return machine.run("find", "/etc/systemd/system", "-lname", "/dev/null", "-name", "electd*").stdout.split()
+
+    def runs_only(machine, *units):
+        expected = [(unit, "electd") for unit in units]
+        eventually(f"only {units} run on {machine.name}", lambda: own_processes(machine) == expected)
+
+    usual, masked, half_masked = fleet.machines
+    for machine in fleet.machines:
+        fleet.install(machine, previous_package())
+    everywhere("electctl create one", [usual, half_masked])
+    everywhere("electctl create one --daemon-only; electctl --instance web create --port 7379 --daemon-only", [masked])
+    everywhere("systemctl stop electd-guard; systemctl mask electd-guard", [half_masked])
+    epoch = page(usual).epoch
+    said = [fleet.install(machine) for machine in fleet.machines]
+    assert [text.count("electd: unmasked") for text in said] == [0, 2, 0], said
+    assert [len(masks(machine)) for machine in fleet.machines] == [0, 0, 1]
+    runs_only(usual, "electd")
+    runs_only(masked, "electd", "electd@web")
+    runs_only(half_masked, "electd")
+    assert fleet.agreed([usual]) is usual and page(usual).epoch == epoch
+    assert usual.run("test", "-e", "/run/electd-switch/leader.env").returncode == 1, "the file names an old epoch"
+
+    masked.write("/etc/systemd/system/job.service", JOB)
+    everywhere("systemctl enable --now job; systemctl is-active job", [masked])
+    everywhere("systemctl mask electd-switch", [half_masked])
+    fleet.install(half_masked)
+    assert len(masks(half_masked)) == 2, "a later upgrade has removed an administrator's masks"
+
+    fleet.install(usual, previous_package())
+    eventually("a downgrade starts the helpers", lambda: len(invocations(usual)) == 3)
+    is_running(usual)
+    fleet.install(usual)
+    runs_only(usual, "electd")
 
 
 @pytest.mark.case

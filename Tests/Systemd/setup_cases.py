@@ -55,7 +55,7 @@ def services_have_the_documented_users():
     """the daemon runs as the user electd, and only the helpers that electd(8) names run as root"""
     db1 = readme_hosts()[0]
     follow_readme()
-    helpers = re.search(r"(?m)^systemctl mask (.*)", pages.read("electd.8"))[1].split()
+    helpers = re.search(r"two helpers, `(.*?)` and `(.*?)`", pages.read("electd.8")).groups()
     users = [("electd", "electd"), *((helper, "root") for helper in helpers)]
     processes = db1.run("ps", "-eo", "unit:40=,user=", check=True).stdout
     assert sorted(re.findall(r"(?m)^(electd[a-z-]*)\.service +(\w+)", processes)) == sorted(users)

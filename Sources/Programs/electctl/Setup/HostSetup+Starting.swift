@@ -30,7 +30,6 @@ extension HostSetup {
         for port in ClosedPort.all(listeningOn: written.listen, reachedAt: addresses) {
             standardError("warning: \(port.message); \(port.remedy)")
         }
-        try options.prepareHelpers()
         let option: [String] = options.file.config.map { ["--config", $0] } ?? []
         if let service = Service(reading: options.file) {
             try service.systemctl("enable")

@@ -66,7 +66,6 @@ struct JoinCommand: ParsableCommand {
             cluster: token.cluster,
             membersPort: token.addresses.first?.port
         )
-        try options.checkDaemonOnly()
         if let name = try giveUpIdentity(for: &token) { options.name = options.name ?? name }
         if try plan(token, correcting: true).isOutdated { try startOver(for: token) }
         let host = try plan(token, correcting: false)

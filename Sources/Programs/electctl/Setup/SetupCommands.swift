@@ -28,8 +28,6 @@ struct SetupOptions: ParsableArguments {
         transform: timeToForget
     )
     var forgetAfter: TimeSpan?
-    @Flag(help: "Mask the two root services that move systemd units and virtual IPs.")
-    var daemonOnly: Bool = false
     @Option(
         help: ArgumentHelp(
             "Stop waiting after this time, with status 124; 0 is never. Default: 30s.",
@@ -82,7 +80,6 @@ struct CreateCommand: ParsableCommand {
     mutating func run() throws {
         let cluster = name
         try options.adaptToInstance(cluster: cluster)
-        try options.checkDaemonOnly()
         var host = try HostSetup(cluster, options)
         try host.plan(for: cluster)
         if host.state?.cluster == nil { try prepare(host) }

@@ -19,6 +19,7 @@ SKIPPED = {
     "install_sh_spares_the_package",
     "joined_at_the_first_boot",
     "only_the_daemon_runs",
+    "running_service_is_attached_and_detached",
     "host_is_in_no_cluster",
     "helpers_start_only_with_the_daemon[deb]",
     "own_unit_gets_the_helpers[deb]",
