@@ -83,6 +83,7 @@ class Problem:
     fault: bool
     message: str
     remedy: str
+    host: str | None = None
     caveat: str | None = None
     last_resort: str | None = None
 

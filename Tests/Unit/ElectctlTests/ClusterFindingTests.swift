@@ -139,7 +139,7 @@ struct ClusterFindingTests {
             + #"{"code":"heat","fault":true,"message":"it is hot","remedy":"cool it"}]}"#
         status.diagnosis = try JSONDecoder().decode(Diagnosis.self, from: Data(json.utf8))
         #expect(String(decoding: status.json, as: UTF8.self).contains(json))
-        #expect(problems.map(\.finding.code) == ["heat"])
+        #expect(problems.map(\.code) == ["heat"])
         let page: [String] = status.page(at: 0, TerminalColours(isOn: false))
         #expect(page.prefix(2) == ["it is hot", "Repair   cool it"])
         status.answer.validUntil = 0
@@ -150,7 +150,7 @@ struct ClusterFindingTests {
     mutating func lockHeldForADay(hours: Int) throws {
         let value: String = "since=\(Int(Date().timeIntervalSince1970) - hours * 3600)"
         status.locks = [try #require(LockClaim(key: "electd.lock.a.1", value: value, on: "db3"))]
-        let findings: [Finding] = try #require(examine(locksOf: status)).findings
+        let findings: [Problem] = try #require(examine(locksOf: status)).findings
         #expect(findings.map(\.code) == (hours < 24 ? [] : ["lock-held-long"]))
         #expect(findings.allSatisfy { !$0.isFault })
     }

@@ -454,17 +454,17 @@ struct DoctorTests {
 
     @Test("an active firewall manager is named only for the ports that it does not open")
     func firewallManagers() {
-        func closed(_ outputs: [String: String]) -> [Finding] {
+        func closed(_ outputs: [String: String]) -> [Problem] {
             ClosedPort.all(among: [7377, 7378], on: ["eth1"]) { outputs[$0.last ?? ""] }
         }
-        func remark(_ manager: String, _ port: Int, _ command: String) -> Finding {
+        func remark(_ manager: String, _ port: Int, _ command: String) -> Problem {
             .remark(
-                "firewall-port",
+                .firewallPort,
                 "\(manager) is active, and may keep other hosts from reaching UDP port \(port)",
                 remedy: "to open it, run '\(command)'"
             )
         }
-        func remark(zone: String) -> Finding {
+        func remark(zone: String) -> Problem {
             let command = "firewall-cmd --zone=\(zone) --add-port=7377/udp"
             return remark("firewalld", 7377, "\(command) && \(command) --permanent")
         }

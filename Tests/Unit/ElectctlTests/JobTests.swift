@@ -197,7 +197,7 @@ struct JobTests {
         }
         let diagnosis = Diagnosis(of: status, at: now)
         #expect(diagnosis.severity == .warning && diagnosis.text.contains("names job.service"))
-        let finding = try #require(diagnosis.problems.first?.finding)
+        let finding = try #require(diagnosis.problems.first)
         #expect(finding.code == "unit-name-ignored" && finding.isFault)
         #expect(finding.remedy.contains("'systemctl cat electd-leader.target"))
     }

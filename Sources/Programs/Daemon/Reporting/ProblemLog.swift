@@ -7,7 +7,7 @@ import ElectTypes
 struct ProblemLog {
     /// Identifies a problem, without the details that change while it lasts.
     private struct Key: Hashable {
-        let kind: Problem.Kind?
+        let kind: Problem.Kind
         let subject: [String?]
     }
 
@@ -31,32 +31,26 @@ struct ProblemLog {
     }
 
     private static func key(of problem: Problem, in status: Status, at now: Instant) -> Key? {
-        switch problem.kind {
-        case .jobUnknown where !problem.isFault: nil
-        case .noQuorum where now - Instant(status.sinceBoottime) < quorumDelay: nil
-        case .noLeader where now - Instant(status.sinceBoottime) < quorumDelay: nil
+        guard let kind = problem.kind, !isExpected(problem, in: status, at: now) else { return nil }
+        return switch kind.logging {
+        case .never: nil
+        case .once: Key(kind: kind, subject: [problem.host])
+        case .perMessage: Key(kind: kind, subject: [problem.message])
+        case .perJobState:
+            Key(kind: kind, subject: [status.job?.host, status.job?.unit, status.job?.next])
+        }
+    }
+
+    /// Whether the problem belongs to an ordinary start, election or join, and will soon pass.
+    private static func isExpected(_ problem: Problem, in status: Status, at now: Instant) -> Bool {
+        let isRecent: Bool = now - Instant(status.sinceBoottime) < quorumDelay
+        return switch problem.kind {
+        case .noQuorum: isRecent
+        case .noLeader: isRecent || status.noLeaderCause != .paused
+        case .jobUnknown: !problem.isFault
         // The leader either admits this host at once, or sends a refusal, which is logged.
-        case .notAdmitted where status.keptByRecovery.contains(status.selfName): nil
-        case .noLeader where status.noLeaderCause == .paused:
-            // The key leaves out the message, which contains the remaining time of the pause.
-            Key(kind: problem.kind, subject: [status.cause])
-        case .jobFailed, .jobStopped, .jobAbsent, .jobUnknown, .jobOff, .jobCannotMove:
-            // The reason is left out, because it alternates during a crash loop.
-            Key(
-                kind: problem.kind,
-                subject: [status.job?.host, status.job?.unit, status.job?.next]
-            )
-        case .noQuorum, .notAdmitted, .split, .suspect, .unitMissing, .runInterrupted, .applicant,
-            .lockHolderGone, .unitNameIgnored, .secondCopy:
-            Key(kind: problem.kind, subject: [problem.message])
-        case .stateUnwritable:
-            // The remedy identifies the host, whereas the message changes with the other voters.
-            Key(kind: problem.kind, subject: [problem.remedy])
-        // These are either routine, or have an event of their own.
-        case .noLeader, .jobStarting, .jobStopping, .voterDown, .paused, .notReady,
-            .jobNotInstalled, .noFailover, .runtimeUnwritable, .moveDelayed, .observerCutOff,
-            .countsAsDown, .nameConflict, nil:
-            nil
+        case .notAdmitted: status.keptByRecovery.contains(status.selfName)
+        default: false
         }
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Config
+import Control
 import Linux
 
 /// Finds the ports of electd that an active firewalld or ufw does not open. Both reject new
@@ -10,7 +11,7 @@ enum ClosedPort {
     ///
     /// - Parameter addresses: where the other members reach this host.
     static func all(listeningOn endpoints: [Endpoint], reachedAt addresses: [Endpoint])
-        -> [Finding]
+        -> [Problem]
     {
         let exposed = endpoints.filter { !$0.host.hasPrefix("127.") && $0.host != "::1" }
         guard !exposed.isEmpty, effectiveUser() == 0 else { return [] }
@@ -27,7 +28,7 @@ enum ClosedPort {
 
     /// - Parameter run: Returns the output of a command; nil if it fails.
     static func all(among ports: [UInt16], on interfaces: Set<String>, run: ([String]) -> String?)
-        -> [Finding]
+        -> [Problem]
     {
         if run(["systemctl", "is-active", "firewalld.service"]) != nil {
             let zones = interfaces.compactMap {
@@ -58,9 +59,9 @@ enum ClosedPort {
     }
 
     /// This is only a remark, because other rules may admit the members, for example by address.
-    private static func finding(_ port: UInt16, _ manager: String, command: String) -> Finding {
+    private static func finding(_ port: UInt16, _ manager: String, command: String) -> Problem {
         .remark(
-            "firewall-port",
+            .firewallPort,
             "\(manager) is active, and may keep other hosts from reaching UDP port \(port)",
             remedy: "to open it, run '\(command)'"
         )

@@ -23,7 +23,7 @@ extension Selection {
         }
         // The doctor has a finding of its own for a missing instance.
         for missing in Instance.missing where !isQuiet && !(command is DoctorCommand) {
-            let finding = Finding.noInstance(missing)
+            let finding = Problem.noInstance(missing)
             standardError("electctl: warning: \(finding.message); \(finding.remedy)")
         }
         let local = Instance.local

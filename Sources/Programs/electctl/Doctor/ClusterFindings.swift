@@ -7,39 +7,15 @@ import Control
 import ElectTypes
 import Linux
 
-extension Problem {
-    var finding: Finding {
-        let steps = remedy + (lastResort.map { "; \($0)" } ?? "")
-        return Finding(code: code, isFault: isFault, message: statement, remedy: steps)
-    }
-
-    /// The `group` under which this problem appears in the doctor's JSON output.
-    var group: String {
-        switch kind {
-        case nil, .nameConflict: "leader"
-        case .noQuorum, .observerCutOff, .countsAsDown: "ways"
-        case .lockHolderGone: "locks"
-        case .stateUnwritable: "files"
-        case .unitNameIgnored: "units"
-        case .notReady, .runtimeUnwritable, .suspect: "ready"
-        case .notAdmitted, .noLeader, .split, .voterDown, .paused, .noFailover, .applicant: "leader"
-        case .secondCopy, .jobCannotMove, .jobFailed, .jobStopped, .jobAbsent, .jobUnknown,
-            .jobStarting,
-            .jobStopping, .jobOff, .jobNotInstalled, .unitMissing, .runInterrupted, .moveDelayed:
-            "job"
-        }
-    }
-}
-
 func examine(leaderOf status: Status, _ setup: Setup?) -> Examination {
     guard let leader = status.answer.leader else {
         return Examination("leader", summary: "not known to this host")
     }
-    var findings: [Finding] = []
+    var findings: [Problem] = []
     // Another cluster key is only a remark, because anyone can send such a packet.
     if let address = setup?.otherKey {
         findings.addRemark(
-            "cluster-other-key",
+            .clusterOtherKey,
             "the host at \(address) contacts this host, but uses another cluster key",
             remedy:
                 !status.withOtherKey.isEmpty
@@ -55,8 +31,8 @@ func examine(leaderOf status: Status, _ setup: Setup?) -> Examination {
 /// rotation is unfinished until the operator has visited all members.
 func examine(rotationOf status: Status) -> Examination? {
     guard let rotation = UnfinishedRotation(status) else { return nil }
-    let finding = Finding.remark(
-        "key-rotation-unfinished",
+    let finding = Problem.remark(
+        .keyRotationUnfinished,
         "a key rotation is unfinished, so old tokens still work: \(rotation.cause)",
         remedy: rotation.remedy
     )
@@ -66,18 +42,18 @@ func examine(rotationOf status: Status) -> Examination? {
 /// Returns nil if no lock is held. Only the holder's host can tell whether its process is gone.
 func examine(locksOf status: Status) -> Examination? {
     guard !status.locks.isEmpty else { return nil }
-    var findings: [Finding] = []
+    var findings: [Problem] = []
     for claim in status.locks where claim.isHolderGone != true {
         let holder = status.holder(of: claim)
         if claim.host == status.selfName, claim.pid.map(ProcessStatus.exists) == false {
             findings.addRemark(
-                "lock-holder-not-found",
+                .lockHolderNotFound,
                 "\(holder), but that process is gone, unless it runs in a container",
                 remedy: claim.remedy
             )
         } else if claim.age(at: WallClock.seconds) >= .seconds(24 * 3600) {
             findings.addRemark(
-                "lock-held-long",
+                .lockHeldLong,
                 "\(holder), which blocks all other work that needs this lock",
                 remedy: "look for failed or stuck work on \(claim.host); \(claim.remedy)"
             )

@@ -218,8 +218,8 @@ extension DoctorReport {
     /// The report for a host in no cluster. The missing configuration, key and daemon are no faults
     /// of their own, because `create` and `join` provide them all.
     static var withoutCluster: DoctorReport {
-        let finding: Finding = .fault(
-            "daemon-unreachable",
+        let finding: Problem = .fault(
+            .daemonUnreachable,
             "electd is not running here: \(Instance.absence)",
             remedy: Instance.absenceRemedy
         )
@@ -282,16 +282,17 @@ extension DoctorReport {
     }
 }
 
-/// The result for one topic, such as the clocks: what was checked, and what is wrong.
+/// The result for one topic, such as the clocks: what was checked, and what is wrong. It is derived
+/// from a snapshot, and never directly from the host, so that tests can supply any situation.
 struct Examination: JSONWritable, Sendable {
     var group: String
     var summary: String
-    var findings: [Finding]
+    var findings: [Problem]
 
     /// The heading in the text output. It may differ from `group`, which is fixed by the JSON API.
     var title: String { group == "ways" ? "network" : group }
 
-    init(_ group: String, summary: String, _ findings: [Finding] = []) {
+    init(_ group: String, summary: String, _ findings: [Problem] = []) {
         self.group = group
         self.summary = summary
         self.findings = findings
@@ -305,12 +306,12 @@ struct Examination: JSONWritable, Sendable {
         }
     }
 
-    private static func writeFinding(_ writer: inout JSONWriter, _ finding: Finding) {
+    private static func writeFinding(_ writer: inout JSONWriter, _ finding: Problem) {
         writer.object { writer in
             writer.field("word", finding.code)
             writer.field("fault", finding.isFault)
-            writer.field("sentence", finding.message)
-            writer.field("step", finding.remedy)
+            writer.field("sentence", finding.statement)
+            writer.field("step", finding.steps)
         }
     }
 }
@@ -327,11 +328,13 @@ struct DoctorReport: JSONWritable {
     /// Adds each problem of the diagnosis to the examination of its topic.
     mutating func add(_ diagnosis: Diagnosis) {
         self.diagnosis = diagnosis
-        for problem in diagnosis.problems.reversed() { add([problem.finding], to: problem.group) }
+        for problem in diagnosis.problems.reversed() {
+            add([problem], to: (problem.kind?.group ?? .leader).rawValue)
+        }
     }
 
     /// Puts these findings first in the examination of their topic.
-    private mutating func add(_ findings: [Finding], to group: String) {
+    private mutating func add(_ findings: [Problem], to group: String) {
         if let index = examinations.firstIndex(where: { $0.group == group }) {
             examinations[index].findings.insert(contentsOf: findings, at: 0)
         } else if !findings.isEmpty {
@@ -341,7 +344,7 @@ struct DoctorReport: JSONWritable {
 
     /// The report as text: faults first, then remarks, and then what was checked.
     func page(_ paint: TerminalColours) -> [String] {
-        let diagnosed = diagnosis?.problems.map(\.finding) ?? []
+        let diagnosed = diagnosis?.problems ?? []
         let findings =
             diagnosed + examinations.flatMap(\.findings).filter { !diagnosed.contains($0) }
         var lines: [String] = []
@@ -351,7 +354,7 @@ struct DoctorReport: JSONWritable {
         }
         for finding in findings.filter(\.isFault) + findings.filter({ !$0.isFault }) {
             let label = finding.isFault ? paint.bad("fault") : "remark"
-            lines += ["\(label): \(finding.message.printable)", "  \(finding.remedy.printable)"]
+            lines += ["\(label): \(finding.statement.printable)", "  \(finding.steps.printable)"]
         }
         if !findings.isEmpty { lines.append("") }
         let width = examinations.map(\.title.count).max() ?? 0
@@ -372,6 +375,11 @@ struct DoctorReport: JSONWritable {
             writer.field("examinations", examinations)
         }
     }
+}
+
+extension Problem {
+    /// The remedy, followed by the last resort.
+    fileprivate var steps: String { lastResort.map { "\(remedy); \($0)" } ?? remedy }
 }
 
 func counted(_ count: Int, _ noun: String) -> String {

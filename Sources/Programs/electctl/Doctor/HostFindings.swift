@@ -19,7 +19,7 @@ struct ClockSnapshot {
 
     /// Looks for a clock that could make a host act on an expired lease.
     func examined() -> Examination {
-        var findings: [Finding] = []
+        var findings: [Problem] = []
         var worst = (ppm: 0, error: 0)
         for host in hosts {
             guard let ppm = host.clockPPM else { continue }
@@ -28,7 +28,7 @@ struct ClockSnapshot {
             let sure = abs(ppm) - (host.clockErrorPPM ?? 0)
             if sure > 2 * Int(clamping: drift) {
                 findings.addFault(
-                    "clock-apart",
+                    .clockApart,
                     "the clock of \(host.name) runs \(abs(ppm)) ppm \(ppm > 0 ? "faster" : "slower") than this "
                         + "host's, but the lease allows only \(drift) ppm each",
                     remedy:
@@ -39,7 +39,7 @@ struct ClockSnapshot {
         }
         if UInt64(abs(rate)) > drift * 1000 {
             findings.addFault(
-                "clock-turned",
+                .clockTurned,
                 "this host's clock runs \(abs(rate / 1000)) ppm \(rate > 0 ? "faster" : "slower") than its hardware "
                     + "counts, but the lease allows only \(drift) ppm",
                 remedy:
@@ -52,7 +52,7 @@ struct ClockSnapshot {
                 || isGuest && source == "arch_sys_counter"
         {
             findings.addRemark(
-                "clock-stoppable",
+                .clockStoppable,
                 "the clock source is \(source): a virtual machine does not count the time while it is "
                     + "paused or moved, so it may act on a lease that has expired",
                 remedy:
@@ -121,10 +121,10 @@ struct TimingSnapshot {
 
     func examined() -> Examination {
         func worst(_ name: String) -> UInt64? { measured.first { $0.name == name }?.worst }
-        var findings: [Finding] = []
+        var findings: [Problem] = []
         if let sync = worst("sync"), sync > lease * 1_000_000 / 4 {
             findings.addFault(
-                "slow-disk",
+                .slowDisk,
                 "a disk sync in the state directory took \(roundedText(nanoseconds: sync)), more "
                     + "than a quarter of the lease of \(exactText(milliseconds: lease)); this delays a "
                     + "failover, because an election needs four syncs",
@@ -134,7 +134,7 @@ struct TimingSnapshot {
         }
         if let late = worst("lateness"), late > heartbeat * 1_000_000 {
             findings.addFault(
-                "late-loop",
+                .lateLoop,
                 "electd had to wait \(roundedText(nanoseconds: late)) for the CPU, more than the "
                     + "\(exactText(milliseconds: heartbeat)) between two heartbeats; such stalls can "
                     + "cause a needless failover",
@@ -192,24 +192,24 @@ struct ProcessSnapshot {
         let useService =
             "in production, use the packaged service, which prevents this: "
             + "\(command: "systemctl enable --now electd")"
-        var findings: [Finding] = []
+        var findings: [Problem] = []
         if users.contains(0) {
             findings.addRemark(
-                "process-root",
+                .processRoot,
                 "electd runs as root, but does not need these privileges",
                 remedy: useService
             )
         }
         if mayGainPrivileges {
             findings.addRemark(
-                "process-privileges",
+                .processPrivileges,
                 "electd runs without a sandbox and may gain privileges",
                 remedy: useService
             )
         }
         if let files = openFiles, files < SocketLimit.openFiles {
             findings.addFault(
-                "process-files",
+                .processFiles,
                 "electd may open only \(files) files, but needs \(SocketLimit.openFiles) to serve "
                     + "\(SocketLimit.connections) programs at once",
                 remedy:
@@ -218,7 +218,7 @@ struct ProcessSnapshot {
         }
         if hasRealTimePriority, isSwappable {
             findings.addFault(
-                "process-swappable",
+                .processSwappable,
                 "electd has a real-time priority, but its memory is not locked, so swapping can "
                     + "still delay its heartbeats",
                 remedy: "set LimitMEMLOCK=infinity beside CPUSchedulingPolicy= in the same drop-in"
@@ -226,7 +226,7 @@ struct ProcessSnapshot {
         }
         if oomScoreAdjustment > 0 {
             findings.addRemark(
-                "process-expendable",
+                .processExpendable,
                 "when memory runs out, the kernel's OOM killer prefers electd to other processes",
                 remedy: useService
             )

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Config
+import Control
 import ElectTypes
 import Linux
 import VirtualIP
@@ -21,8 +22,8 @@ struct MemorySnapshot {
                 ? "a shortage of memory can delay its heartbeats and cause a failover"
                 : "it can freeze if the root disk hangs; the job may then still run when another "
                     + "host takes over"
-            return Finding.remark(
-                "memory-not-locked",
+            return Problem.remark(
+                .memoryNotLocked,
                 "\($0.name) (process \($0.process)) has not locked its memory, so \(risk)",
                 remedy:
                     "start it with LimitMEMLOCK=infinity in its unit, or after 'ulimit -l unlimited'; a container "

@@ -30,11 +30,11 @@ struct AddressSnapshot {
         return Examination("addresses", summary: summary, ownFindings + memberFindings)
     }
 
-    private var ownFindings: [Finding] {
-        var findings: [Finding] = []
+    private var ownFindings: [Problem] {
+        var findings: [Problem] = []
         for (address, reason) in unbindable {
             findings.addFault(
-                "address-unbindable",
+                .addressUnbindable,
                 "electd cannot listen on \(address): \(reason)",
                 remedy:
                     "run 'ss -ulpn' to see which program uses it, and 'ip address' for the addresses of this host"
@@ -42,7 +42,7 @@ struct AddressSnapshot {
         }
         for address in outdated {
             findings.addFault(
-                "address-outdated",
+                .addressOutdated,
                 "the cluster has the address \(address) for this host, but electd does not listen there",
                 remedy: advice(toSetAddressOf: selfName)
                     + ", or add 'Listen=\(address)' to [Node] and restart electd"
@@ -50,7 +50,7 @@ struct AddressSnapshot {
         }
         for host in absent {
             findings.addRemark(
-                "address-absent",
+                .addressAbsent,
                 "the cluster has the address \(host) for this host, but no interface has it",
                 remedy:
                     "unless a router forwards it (NAT), run \(command: "electctl set \(selfName) address=HOST:PORT")"
@@ -58,7 +58,7 @@ struct AddressSnapshot {
         }
         for stray in virtualIPs {
             findings.addFault(
-                "address-floating",
+                .addressFloating,
                 "the virtual IP \(stray.address.host) is on \(stray.interface) although this host does not lead, so "
                     + "clients may reach the wrong host",
                 remedy:
@@ -68,22 +68,22 @@ struct AddressSnapshot {
         return findings
     }
 
-    private var memberFindings: [Finding] {
-        var findings: [Finding] = []
+    private var memberFindings: [Problem] {
+        var findings: [Problem] = []
         // Loopback addresses are fine if all members use them, as in a test on one machine.
         let isOneMachine = members.allSatisfy { $0.addresses.allSatisfy(isLoopback) }
         for member in members {
             if member.addresses.isEmpty, members.count > 1 {
                 findings.addFault(
-                    "address-none",
+                    .addressNone,
                     "\(member.name) has no address, so other hosts cannot contact it",
                     remedy: advice(toSetAddressOf: member.name)
                 )
             }
             for address in member.addresses {
                 if unknown.contains(address) {
-                    let fault = Finding.fault(
-                        "address-unknown",
+                    let fault = Problem.fault(
+                        .addressUnknown,
                         "this host cannot resolve \(address), the address of \(member.name)",
                         remedy:
                             "add \(address) to DNS or /etc/hosts here, or set a numeric address with \(command: "electctl set")"
@@ -91,7 +91,7 @@ struct AddressSnapshot {
                     findings.append(fault.excused(ifScaledIn: member))
                 } else if !isOneMachine, isLoopback(address) {
                     findings.addFault(
-                        "address-loopback",
+                        .addressLoopback,
                         "\(member.name) has the loopback address \(address), which no other host can reach",
                         remedy: advice(toSetAddressOf: member.name)
                     )
@@ -102,7 +102,7 @@ struct AddressSnapshot {
             Set(own.addresses) != Set(configured)
         {
             findings.addRemark(
-                "address-different",
+                .addressDifferent,
                 "Address= is \(configured.joined(separator: " ")), but the cluster uses "
                     + own.addresses.joined(separator: " "),
                 remedy:
@@ -243,7 +243,7 @@ struct PathSnapshot {
             let reached = host.ways.map(\.to) + [host.name]
             for other in clear where clear.contains(host.name) && !reached.contains(other) {
                 findings.addFault(
-                    "way-parted",
+                    .wayParted,
                     "\(other) does not answer \(host.name)",
                     remedy:
                         "allow UDP between \(host.name) and \(other), in both directions; run \(command: "electctl doctor") on \(other)"
@@ -254,7 +254,7 @@ struct PathSnapshot {
         let paths = answering.flatMap { host in host.ways.map { (host.name, $0) } }
         for (from, path) in paths where path.roundTrip > lease * 1_000_000 / 5 {
             findings.addFault(
-                "way-long",
+                .wayLong,
                 "the round trip from \(from) to \(path.to) takes \(roundedText(nanoseconds: path.roundTrip)), "
                     + "more than a fifth of the lease of \(exactText(milliseconds: lease)), so renewals "
                     + "may come too late",
@@ -266,11 +266,11 @@ struct PathSnapshot {
         return Examination("ways", summary: Self.summary(paths.map(\.1.roundTrip)), findings)
     }
 
-    private static func loss(to host: MeasuredHost) -> [Finding] {
+    private static func loss(to host: MeasuredHost) -> [Problem] {
         (host.addresses ?? []).compactMap { path in
             guard let percent = path.lossPercent, percent > 0 else { return nil }
-            return Finding.remark(
-                "way-lossy",
+            return Problem.remark(
+                .wayLossy,
                 "packet loss between this host and \(host.name) at \(path.address): about "
                     + "\(percent)% of the round trips fail",
                 remedy:
@@ -281,25 +281,24 @@ struct PathSnapshot {
     }
 
     /// Returns findings about the probes and decrees that do not reach a member that answers.
-    private func reception(of host: MeasuredHost) -> [Finding] {
+    private func reception(of host: MeasuredHost) -> [Problem] {
         let name = host.name
         let paths: [MeasuredAddress] = host.lossExplainsSilence() ? [] : host.addresses ?? []
         var findings = paths.filter { !$0.answersFullSize }.map { path in
             guard path.answers else {
                 // An address that has never answered is only a remark, because it may be in a
                 // network to which this host does not belong.
-                return Finding(
-                    code: "way-dead-address",
+                return Problem(
+                    code: FaultCode.wayDeadAddress.rawValue,
                     isFault: path.hasAnswered,
-                    message:
-                        "\(name) \(path.hasAnswered ? "no longer answers" : "does not answer") this host at "
+                    "\(name) \(path.hasAnswered ? "no longer answers" : "does not answer") this host at "
                         + "\(path.address), only at another address",
                     remedy:
                         "repair that network, or remove the address with \(command: "electctl set \(name) address=…")"
                 )
             }
-            return Finding.fault(
-                "way-narrow",
+            return Problem.fault(
+                .wayNarrow,
                 "the network path to \(name) at \(path.address) drops large packets, so changes to "
                     + "the cluster may not arrive; often a tunnel has a smaller MTU than its interface "
                     + "claims",
@@ -310,7 +309,7 @@ struct PathSnapshot {
         }
         if host.canWrite == false, !unwritable.contains(name) {
             findings.addFault(
-                "slow-disk",
+                .slowDisk,
                 "a test write on \(name) has failed or taken over a second, so it may be unable to vote "
                     + "or to lead",
                 remedy: "check the disk of its state directory, and whether its /run is full"
@@ -318,7 +317,7 @@ struct PathSnapshot {
         }
         if let decree = host.missingDecree {
             findings.addFault(
-                "way-behind",
+                .wayBehind,
                 "\(name) answers, but cannot vote until it has received and stored the latest "
                     + "cluster state (decree \(decree))",
                 remedy: "check the network path to \(name), and its disk; on a slow network, fewer "
@@ -339,12 +338,12 @@ struct PathSnapshot {
     }
 
     /// Explains why members do not answer. The cause may be on this host, such as its firewall.
-    private func explainUnreachable(_ silent: [String]) -> [Finding] {
+    private func explainUnreachable(_ silent: [String]) -> [Problem] {
         if silent.isEmpty, own.allSatisfy(\.heard), withOtherKey.isEmpty { return [] }
         let firewall = Firewall(asking: nft)
         let unheard = own.filter { !$0.heard }.map {
-            Finding.fault(
-                "way-deaf",
+            Problem.fault(
+                .wayDeaf,
                 "this host does not receive packets sent to its address \($0.address), not even its "
                     + "own",
                 remedy:
@@ -368,11 +367,11 @@ struct PathSnapshot {
     }
 
     private func explainSilence(of name: String, at addresses: [String], _ firewall: Firewall)
-        -> Finding
+        -> Problem
     {
         if withOtherKey.contains(name) {
             let message = "\(name) does not answer this host, because their cluster keys differ"
-            return .fault("way-silent", message, remedy: Problem.otherKeyRemedy)
+            return .fault(.waySilent, message, remedy: Problem.otherKeyRemedy)
         }
         let rule = addresses.lazy.compactMap { address in
             let source = try? Endpoint(address).socketAddress
@@ -381,7 +380,7 @@ struct PathSnapshot {
         if let rule { return dropped(from: name, by: rule) }
         if stopped.contains(name) {
             let message: String = "\(name) does not answer, because electd was stopped there"
-            return .fault("way-silent", message, remedy: Problem.startRemedy(name))
+            return .fault(.waySilent, message, remedy: Problem.startRemedy(name))
         }
         var remedy: String =
             "run \(command: "electctl doctor") on \(name); if electd runs there, check that the firewalls "
@@ -391,14 +390,14 @@ struct PathSnapshot {
                 "if \(name) has not joined since the recovery, run \(command: "electctl token") here and "
                 + "\(command: "electctl join") there; otherwise \(remedy)"
         }
-        return .fault("way-silent", "\(name) does not answer this host", remedy: remedy)
+        return .fault(.waySilent, "\(name) does not answer this host", remedy: remedy)
     }
 
     /// Names the rules of this host's firewall that keep it from joining. Members do not answer the
     /// probes of such a host, so its status must tell whose reply is missing.
     ///
     /// - Parameter join: the addresses of `Join=`.
-    func explainFailedJoin(_ status: Status, at join: [Endpoint]) -> [Finding] {
+    func explainFailedJoin(_ status: Status, at join: [Endpoint]) -> [Problem] {
         let awaited: [Endpoint]
         switch status.noLeaderCause {
         case .noDecree, .genesis: awaited = join
@@ -422,23 +421,28 @@ struct PathSnapshot {
         }
     }
 
-    private func dropped(from sender: String, by rule: String) -> Finding {
+    private func dropped(from sender: String, by rule: String) -> Problem {
         .fault(
-            "firewall",
+            .firewall,
             "the firewall of this host drops what \(sender) sends to UDP port \(port): \(rule)",
             remedy: "allow UDP port \(port) from the other members"
         )
     }
 }
 
-extension Finding {
+extension Problem {
     /// Turns a fault into a remark if it concerns an ephemeral observer that the cluster has marked as
     /// down. Autoscaling removes such hosts all the time, and that must not fail a monitoring check.
-    fileprivate func excused(ifScaledIn member: Member?) -> Finding {
+    fileprivate func excused(ifScaledIn member: Member?) -> Problem {
         guard let member, member.role == .observer, case .down = member.condition,
             member.labels[ForgetAfter.label].flatMap(ForgetAfter.time) != nil
         else { return self }
         let advice: String = "do nothing if this ephemeral observer was shut down on purpose"
-        return .remark(code, message, remedy: "\(advice); otherwise \(remedy)")
+        return Problem(
+            code: code,
+            isFault: false,
+            message,
+            remedy: "\(advice); otherwise \(remedy)"
+        )
     }
 }

@@ -11,12 +11,12 @@ extension TimingReply {
         guard let job, let delay = job.delay else { return nil }
         let late = roundedText(nanoseconds: delay)
         let tolerance = roundedText(nanoseconds: job.silence)
-        var findings: [Finding] = []
+        var findings: [Problem] = []
         // This is only a remark, because the cause may have been temporary, such as the reboot of a
         // switch.
         if delay > job.silence / 2 {
             findings.addRemark(
-                "late-renewal",
+                .lateRenewal,
                 "within the last day, a lease renewal was \(late) late; "
                     + "the job is stopped whenever a delay exceeds the outage tolerance of \(tolerance)",
                 remedy: longerLease(for: delay, stopGuard: stopGuard).map {

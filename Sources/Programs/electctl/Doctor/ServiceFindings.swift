@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Config
+import Control
 import ElectTypes
 import Linux
 
@@ -14,11 +15,11 @@ struct ServiceSnapshot {
     var isGateAbandoned: Bool = false
     var isDaemonDisabled: Bool = false
 
-    var findings: [Finding] {
-        var findings: [Finding] = []
+    var findings: [Problem] {
+        var findings: [Problem] = []
         if isGateAbandoned {
             findings.addFault(
-                "unit-gate-open",
+                .unitGateOpen,
                 "\(Instance.current.unit(.electdSwitch)) has ended without closing its gate, so a "
                     + "hand-over can hang, and leader units can run here while another host leads",
                 remedy: Self.startHelpers
@@ -26,7 +27,7 @@ struct ServiceSnapshot {
         }
         if isDaemonDisabled {
             findings.addRemark(
-                "daemon-not-enabled",
+                .daemonNotEnabled,
                 "\(Instance.current.unit(.daemon)) is not enabled, so it will not start by itself at the next boot",
                 remedy:
                     "run \(command: "systemctl unmask electd.service") if it is masked, and \(command: "systemctl enable electd.service")"

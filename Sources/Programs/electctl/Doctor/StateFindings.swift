@@ -24,12 +24,12 @@ struct StateSnapshot {
 
     func examined() -> Examination {
         let isSilent = daemon.exitCode == .unreachable
-        var findings: [Finding] = []
+        var findings: [Problem] = []
         // Do not advise starting electd on a host that was removed, or is a clone of another.
         if !isSilent || (tombstone == nil && copy == nil) { findings.append(daemonFinding) }
         if let tombstone {
             findings.addFault(
-                "removed",
+                .removed,
                 tombstone,
                 remedy: "keep electd stopped, or follow the advice above"
             )
@@ -38,14 +38,14 @@ struct StateSnapshot {
         }
         if let holder, isSilent {
             findings.addFault(
-                "state-held",
+                .stateHeld,
                 "process \(holder) uses \(path), but does not answer",
                 remedy: "wait until it has started, or \(run: "journalctl -u electd")"
             )
         }
         if let readError {
             findings.addFault(
-                "state-unreadable",
+                .stateUnreadable,
                 readError,
                 remedy:
                     "run \(command: "electctl doctor") as root; if the files are lost, see 'A disk is lost' in "
@@ -53,15 +53,12 @@ struct StateSnapshot {
             )
         }
         if let writeError {
-            findings.addFault(
-                Problem.Kind.stateUnwritable.rawValue,
-                writeError,
-                remedy: "check the disk, its mount, and the owner of the directory"
-            )
+            let remedy: String = "check the disk, its mount, and the owner of the directory"
+            findings.append(Problem(.stateUnwritable, isFault: true, writeError, remedy: remedy))
         }
         if let mode, mode & 0o077 != 0 {
             findings.addFault(
-                "state-open",
+                .stateOpen,
                 "the mode of \(path) is 0\(String(mode, radix: 8)), so others can read this host's private key",
                 remedy:
                     "run \(command: "chmod 700 \(path)"); if another user may have read the key, see 'A key has "
@@ -71,25 +68,25 @@ struct StateSnapshot {
         return Examination("daemon", summary: record ?? "no state in \(path)", findings)
     }
 
-    private var daemonFinding: Finding {
+    private var daemonFinding: Problem {
         switch daemon.exitCode {
         case .unreachable:
             .fault(
-                "daemon-unreachable",
+                .daemonUnreachable,
                 daemon.description,
                 remedy:
                     "\(run: "systemctl start electd"); if it stops again, \(run: "journalctl -u electd")"
             )
         case .refused:
             .fault(
-                "daemon-forbidden",
+                .daemonForbidden,
                 daemon.description,
                 remedy:
                     "run \(command: "electctl doctor") as root, or as a member of the group of the socket"
             )
         default:
             .fault(
-                "daemon-unable",
+                .daemonUnable,
                 daemon.description,
                 remedy: "\(run: "journalctl -u electd")"
             )
@@ -97,18 +94,18 @@ struct StateSnapshot {
     }
 }
 
-extension Finding {
-    fileprivate static func gone(_ path: String) -> Finding {
+extension Problem {
+    fileprivate static func gone(_ path: String) -> Problem {
         .fault(
-            "state-gone",
+            .stateGone,
             "\(path) was removed while electd runs",
             remedy: "\(run: "journalctl -u electd") before you restart electd: it says what is lost"
         )
     }
 
-    fileprivate static func copied(_ objection: String) -> Finding {
+    fileprivate static func copied(_ objection: String) -> Problem {
         .fault(
-            "state-copied",
+            .stateCopied,
             objection,
             remedy: "follow the advice above: electd does not start until then"
         )
@@ -120,7 +117,7 @@ extension Finding {
 func examine(filesOf setup: Setup) -> Examination {
     let page: String = RuntimeFile.lease.path(in: setup.runtimeDirectory)
     let isGone: Bool = FileSystem.lookupError(page) == .noSuchFileOrDirectory
-    var findings: [Finding] = isGone ? [.gone(page)] : []
+    var findings: [Problem] = isGone ? [.gone(page)] : []
     // /etc/machine-id may have changed while electd runs, which would prevent its next start.
     if let directory = try? Directory.open(setup.stateDirectory),
         let objection = MachineBinding.objection(to: directory)
