@@ -77,7 +77,6 @@ struct StatusTests {
         status.withoutProgram = ["db3"]
         status.awaitedPrograms = ["app"]
         status.unattachedUnits = ["a.service"]
-        status.secondCopies = ["a.service"]
         status.ignoredNames = ["job"]
         status.missingUnits = [MissingUnit(unit: "app.service", hosts: ["db3"])]
         status.runs = [ScheduledRun(name: "backup.service", id: 1)]
@@ -93,7 +92,7 @@ struct StatusTests {
         status.stopped = ["db3"]
         status.applicants = ["db4"]
         status.nameConflicts = [NameConflict(name: "db1", address: nil, replacesAfter: 300_000)]
-        status.diagnosis = Diagnosis(of: status, at: .zero)
+        status.diagnosis = Diagnosis(status.brokenPath(toVoter: "db3"))
         return status
     }
 

@@ -12,7 +12,7 @@ import Testing
 struct ClusterFindingTests {
     private var status = Samples.status(Samples.answer())
 
-    private var problems: [Problem] { Diagnosis(of: status, at: .zero).problems }
+    private var problems: [Problem] { status.shownDiagnosis(at: .zero).problems }
 
     init() {
         for index in status.members.indices {
@@ -127,9 +127,9 @@ struct ClusterFindingTests {
         status.pausedUntil = 60_000_000_000
         let lock = "the lock deploy is still held although its holder is gone"
         #expect(problems.map(\.kind) == [.paused, .lockHolderGone])
-        #expect(Diagnosis(of: status, at: .zero).text == "\(problems[0].message); \(lock)")
+        #expect(status.shownDiagnosis(at: .zero).text == "\(problems[0].message); \(lock)")
         status.answer.role = .unsure
-        #expect(Diagnosis(of: status, at: .zero).text == "\(problems[0].message); \(lock)")
+        #expect(status.shownDiagnosis(at: .zero).text == "\(problems[0].message); \(lock)")
     }
 
     @Test("a later release's problem is passed on and shown, until the status expires")
@@ -139,11 +139,37 @@ struct ClusterFindingTests {
             + #"{"code":"heat","fault":true,"message":"it is hot","remedy":"cool it"}]}"#
         status.diagnosis = try JSONDecoder().decode(Diagnosis.self, from: Data(json.utf8))
         #expect(String(decoding: status.json, as: UTF8.self).contains(json))
-        #expect(problems.map(\.code) == ["heat"])
+        #expect(Diagnosis(of: status, at: .zero) == status.diagnosis)
         let page: [String] = status.page(at: 0, TerminalColours(isOn: false))
         #expect(page.prefix(2) == ["it is hot", "Repair   cool it"])
         status.answer.validUntil = 0
-        #expect(problems.map(\.kind) == [.noLeader])
+        #expect(Diagnosis(of: status, at: .zero).problems == [.expired])
+    }
+
+    @Test("a reader draws no conclusion of its own from the fields of the status")
+    mutating func noSecondDiagnosis() {
+        status = status.diagnosed(at: .zero)
+        status.inOtherCluster = ["db3"]
+        #expect(Diagnosis(of: status, at: .zero).text == "the cluster is healthy")
+    }
+
+    @Test("the doctor names the broken path of a down member that answers its probes")
+    mutating func brokenPath() {
+        status.members[2].up = false
+        status.members[2].reachable = false
+        func messages(answered: Bool) -> [String] {
+            var diagnosis = status.shownDiagnosis(at: .zero)
+            let probed = MeasuredHost(name: "db3", answered: answered, release: Release.version)
+            diagnosis.addBrokenPaths(in: status, foundBy: [probed])
+            return diagnosis.problems.map(\.message)
+        }
+        let broken = "the network path between db2 and db3 is broken"
+        #expect(messages(answered: false) == ["db3 is down or cut off, so no other host may fail"])
+        #expect(messages(answered: true) == ["\(broken), so no other host may fail"])
+        status.members[2].role = .observer
+        #expect(messages(answered: true) == [broken])
+        status.cutOff = ["db3"]
+        #expect(messages(answered: true) == [broken])
     }
 
     @Test("any host remarks on a lock that has been held for a day", arguments: [23, 25])
@@ -163,7 +189,7 @@ struct ClusterFindingTests {
         var report = DoctorReport(
             examinations: ["leader", "ways"].map { Examination($0, summary: "") }
         )
-        report.add(Diagnosis(of: status, at: .zero))
+        report.add(status.shownDiagnosis(at: .zero))
         #expect(
             report.examinations.map { $0.findings.map(\.code) } == [
                 ["cluster-split"], ["no-quorum"],

@@ -28,12 +28,15 @@ struct JobTests {
     }
 
     private func line(_ job: JobState?, _ outlook: JobState.Outlook? = nil) -> String {
-        let page = status(job, outlook: outlook).page(at: UInt64(now), TerminalColours(isOn: false))
+        let page = status(job, outlook: outlook).diagnosed(at: now).page(
+            at: UInt64(now),
+            TerminalColours(isOn: false)
+        )
         return page[0] + (page[1].hasPrefix("Next     ") ? "; \(page[1].dropFirst(9))" : "")
     }
 
     private func problems(_ status: Status, after time: TimeSpan = .zero) -> [Problem] {
-        Diagnosis(of: status, at: now + time).problems
+        status.shownDiagnosis(at: now + time).problems
     }
 
     @Test("the first lines say where the job has failed, why, and what happens next")
@@ -89,10 +92,14 @@ struct JobTests {
         var status = status(JobState(.none))
         let paint = TerminalColours(isOn: true)
         let healthy = "the cluster is healthy"
-        #expect(status.page(at: UInt64(now), paint)[0] == paint.good(healthy))
-        #expect(!status.page(at: status.answer.validUntil, paint)[0].contains(healthy))
+        #expect(status.diagnosed(at: now).page(at: UInt64(now), paint)[0] == paint.good(healthy))
+        #expect(
+            !status.diagnosed(at: now).page(at: status.answer.validUntil, paint)[0].contains(
+                healthy
+            )
+        )
         status.members[2].reachable = false
-        #expect(status.page(at: UInt64(now), paint)[0].contains("db3 is down"))
+        #expect(status.diagnosed(at: now).page(at: UInt64(now), paint)[0].contains("db3 is down"))
     }
 
     @Test("the doctor's faults are a job that is down unasked, and a silent electd-switch")
@@ -127,7 +134,7 @@ struct JobTests {
             $0.withoutJob = hosts
             change(&$0)
         }
-        return Diagnosis(of: status, at: .zero + .seconds(seconds)).problems
+        return status.shownDiagnosis(at: .zero + .seconds(seconds)).problems
             .first { $0.kind == .jobNotInstalled }
     }
 
@@ -178,15 +185,36 @@ struct JobTests {
                 $0.unattachedUnits = host == "db1" ? ["a.service"] : []
             }
             #expect(problems(status).map(\.isFault) == [false])
-            let diagnosis = Diagnosis(of: status.withSecondCopies { _ in isActive }, at: now)
-            let copies: [Problem] = diagnosis.problems.filter { $0.kind == .secondCopy }
-            #expect(diagnosis.severity == (copies.isEmpty ? .ok : .fault))
-            #expect(diagnosis.text.hasPrefix("a.service belongs to the leader") == !copies.isEmpty)
-            return copies.map(\.isFault)
+            var diagnosis = status.shownDiagnosis(at: now)
+            diagnosis.addSecondCopies(among: status.unattachedUnits) { _ in isActive }
+            return diagnosis.problems.filter { $0.kind == .secondCopy }.map(\.isFault)
         }
         #expect(faults(on: "db1", isActive: true) == [true])
         #expect(faults(on: "db1", isActive: false) == [])
         for host in ["db2", "db3"] { #expect(faults(on: host, isActive: true) == []) }
+    }
+
+    @Test("a second copy that the daemon has found is the headline, and is not reported twice")
+    func secondCopy() {
+        let status = status(JobState(.running)).diagnosed(at: now, secondCopies: ["a.service"])
+        var diagnosis = Diagnosis(of: status, at: now)
+        #expect(diagnosis.severity == .fault)
+        #expect(diagnosis.text.hasPrefix("a.service belongs to the leader"))
+        diagnosis.addSecondCopies(among: ["a.service"]) { _ in true }
+        #expect(diagnosis.problems.count { $0.kind == .secondCopy } == 1)
+    }
+
+    @Test("the daemon publishes no times, and a reader adds those of the moment of reading")
+    func times() {
+        var status = status(JobState(.starting)) {
+            $0.delayedMove = DelayedMove(to: "db1", .silent, until: now + .seconds(30))
+        }
+        status = status.diagnosed(at: now)
+        #expect(status.diagnosis?.text == "the job is starting on db2")
+        #expect(status.diagnosis?.problems.last?.remedy.contains("for a limited time") == true)
+        let later = Diagnosis(of: status, at: now + .seconds(10))
+        #expect(later.text == "the job has been starting on db2 for 22s")
+        #expect(later.problems.last?.remedy.contains("for up to 20s") == true)
     }
 
     @Test("a cluster is not called healthy while a drop-in names a unit that is not attached")
@@ -195,7 +223,7 @@ struct JobTests {
             $0.members[2].up = true
             $0.ignoredNames = ["job.service"]
         }
-        let diagnosis = Diagnosis(of: status, at: now)
+        let diagnosis = status.shownDiagnosis(at: now)
         #expect(diagnosis.severity == .warning && diagnosis.text.contains("names job.service"))
         let finding = try #require(diagnosis.problems.first)
         #expect(finding.code == "unit-name-ignored" && finding.isFault)
@@ -214,7 +242,9 @@ struct JobTests {
     @Test("a host that is held back shows the time left, and the command that ends the wait")
     func wait() {
         var status = status(nil)
-        func lines() -> [String] { status.page(at: UInt64(now), TerminalColours(isOn: false)) }
+        func lines() -> [String] {
+            status.diagnosed(at: now).page(at: UInt64(now), TerminalColours(isOn: false))
+        }
         #expect(!lines().contains { $0.hasPrefix("Wait") })
         for index in status.members.indices { status.members[index].up = false }
         status.answer.role = .follower
@@ -246,7 +276,7 @@ struct JobTests {
         status.applicants = ["db4"]
         status.readyAt = 3
         status.readyCommand = "e"
-        status.diagnosis = Diagnosis(of: status, at: now)
+        status = status.diagnosed(at: now)
         #expect(try JSONDecoder().decode(Status.self, from: Data(status.json)) == status)
     }
 }

@@ -205,7 +205,7 @@ struct MaintenanceTests {
             $0.status.members[0].reachable = false
         }
         let step = "if db1 was reinstalled, run 'electctl replace db1 --by db1' on another member"
-        let problems = Diagnosis(of: survey.status, at: .zero).problems
+        let problems = survey.status.shownDiagnosis(at: .zero).problems
         #expect(problems.map(\.remedy) == [step])
         #expect(survey.isBack().reason.hasSuffix(step))
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Control
+import ElectTypes
 import FakeElectd
 import ForkIsolation
 import Testing
@@ -13,7 +14,9 @@ struct StatusPageTests {
     private let second: UInt64 = 1_000_000_000
 
     private func page(_ status: Status, at now: UInt64, isColoured: Bool = false) -> String {
-        status.page(at: now, TerminalColours(isOn: isColoured)).joined(separator: "\n")
+        status.diagnosed(at: Instant(now)).page(at: now, TerminalColours(isOn: isColoured)).joined(
+            separator: "\n"
+        )
     }
 
     /// db2 has led for 3 minutes, its lease has 412 ms left, db3 was lost 3 minutes and 1 second
@@ -56,7 +59,12 @@ struct StatusPageTests {
         entry.cause = "down"
         status.epochSince = "2026-11-20T09:30:12Z"
         func page() -> String {
-            status.page(at: now, TerminalColours(isOn: false), width: 80, newest: entry).joined(
+            status.diagnosed(at: Instant(now)).page(
+                at: now,
+                TerminalColours(isOn: false),
+                width: 80,
+                newest: entry
+            ).joined(
                 separator: "\n"
             )
         }
@@ -185,8 +193,12 @@ struct StatusPageTests {
         entry.change = change
         entry.reason = reason.isEmpty ? nil : reason
         func line() -> String {
-            status.page(at: now, TerminalColours(isOn: false), newest: entry)
-                .first { $0.hasPrefix("Changed") } ?? ""
+            status.diagnosed(at: Instant(now)).page(
+                at: now,
+                TerminalColours(isOn: false),
+                newest: entry
+            )
+            .first { $0.hasPrefix("Changed") } ?? ""
         }
         entry.time = status.since
         #expect(line() == (cause == "down" ? "" : "Changed  3min ago: \(sentence)"))
@@ -217,7 +229,7 @@ struct StatusPageTests {
         var (status, now) = status()
         status.pausedUntil = now + 61 * second
         status.members[0].drained = true
-        let lines = status.page(at: now, TerminalColours(isOn: false))
+        let lines = status.diagnosed(at: Instant(now)).page(at: now, TerminalColours(isOn: false))
         #expect(
             lines[7]
                 == "Paused   for another 1min 1s: no other member becomes leader automatically; see 'electctl resume --help'"
@@ -278,7 +290,7 @@ struct StatusPageTests {
         status.unreadyReasons = [
             "Command=ping: db3 was silent for 41 s, so start it, or mend the network to it"
         ]
-        let lines = status.page(at: now, TerminalColours(isOn: false))
+        let lines = status.diagnosed(at: Instant(now)).page(at: now, TerminalColours(isOn: false))
         let folds = lines.flatMap { folded($0, width: 50) }
         #expect(folds.allSatisfy { $0.count <= 50 })
         #expect(
@@ -291,9 +303,10 @@ struct StatusPageTests {
         let told = { (text: String) in text.split(separator: " ").joined(separator: " ") }
         #expect(told(folds.joined(separator: " ")) == told(lines.joined(separator: " ")))
         // Colour takes no column, and a label has to leave room for a text.
-        let coloured = status.page(at: now, TerminalColours(isOn: true)).flatMap {
-            folded($0, width: 50)
-        }
+        let coloured = status.diagnosed(at: Instant(now)).page(at: now, TerminalColours(isOn: true))
+            .flatMap {
+                folded($0, width: 50)
+            }
         #expect(coloured.map { $0.replacing(#/\u{1B}\[[0-9]*m/#, with: "") } == folds)
         #expect(folded(lines[6], width: 20) == [lines[6]])
         #expect(

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The doctor takes its conclusions about the cluster and the job from `Diagnosis`, and adds only what
-// needs a look at this host.
+// The doctor takes its conclusions about the cluster and the job from the daemon's `Diagnosis`, and
+// adds only what needs a look at this host, or a probe.
 
 import Control
 import ElectTypes
@@ -71,14 +71,31 @@ func examine(jobOf status: Status) -> Examination? {
     return Examination("job", summary: "\(job.state) on \(host)")
 }
 
-extension Status {
-    /// Asks systemd which of the leader's units are active here without being attached. The daemon
-    /// cannot ask, so its own diagnosis misses the units without a process, such as timers.
-    func withSecondCopies(isActive: (String) -> Bool = isActive(unit:)) -> Status {
-        var status: Status = self
-        status.secondCopies = unattachedUnits.filter(isActive)
-        return status
+extension Diagnosis {
+    /// Adds the leader's units that are active here without a process, such as timers. The daemon
+    /// misses them, because it cannot ask systemd.
+    mutating func addSecondCopies(among unattached: [String], isActive: (String) -> Bool) {
+        guard !problems.contains(where: { $0.kind == .secondCopy }) else { return }
+        let active: [String] = unattached.filter(isActive)
+        if !active.isEmpty { problems.insert(.secondCopy(of: active), at: 0) }
+    }
+
+    /// Names the broken path of each down member that answers this host's probes, but cannot reach the
+    /// leader. The daemon misses it if that member still gets heartbeats, because the member then
+    /// contacts no other host.
+    mutating func addBrokenPaths(in status: Status, foundBy hosts: [MeasuredHost]) {
+        guard status.answer.role == .follower else { return }
+        let parted: [String] = hosts.filter { host in
+            host.answered && !host.ways.contains { $0.to == status.answer.leader }
+        }.map(\.name)
+        let missed: [Member] = status.members.filter {
+            !$0.up && !$0.reachable && parted.contains($0.name) && !status.cutOff.contains($0.name)
+        }
+        for voter in missed where voter.role != .observer {
+            problems.removeAll { $0.kind == .voterDown && $0.host == voter.name }
+            problems.append(status.brokenPath(toVoter: voter.name))
+        }
+        let observers: [String] = missed.filter { $0.role == .observer }.map(\.name)
+        if !observers.isEmpty { problems.append(status.brokenPath(toObservers: observers)) }
     }
 }
-
-func isActive(unit: String) -> Bool { HostProbe.property("ActiveState", of: unit) == ["active"] }

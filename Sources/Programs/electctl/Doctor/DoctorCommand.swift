@@ -80,7 +80,7 @@ struct DoctorCommand: ParsableCommand {
 struct DaemonSnapshot {
     let hosts: [MeasuredHost]
     let status: Status
-    let diagnosis: Diagnosis
+    private(set) var diagnosis: Diagnosis
     let timing: TimingReply
     let setup: Setup?
 
@@ -93,9 +93,13 @@ struct DaemonSnapshot {
         }
         hosts = measured.hosts
         setup = measured.setup
-        status = try daemon.status().withBrokenPaths(foundBy: measured.hosts).withSecondCopies()
+        status = try daemon.status()
         diagnosis = Diagnosis(of: status, at: .now())
         timing = try daemon.read { electd throws(ClientError) in try electd.timing() }
+        diagnosis.addBrokenPaths(in: status, foundBy: hosts)
+        diagnosis.addSecondCopies(among: status.unattachedUnits) { unit in
+            HostProbe.property("ActiveState", of: unit) == ["active"]
+        }
     }
 
     /// Whether running members have not reached each other, so that measuring again is worthwhile.

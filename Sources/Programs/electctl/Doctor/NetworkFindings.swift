@@ -201,20 +201,6 @@ extension MeasuredHost {
     }
 }
 
-extension Status {
-    /// Adds the down members that answer this host's probes, but cannot reach the leader. The daemon
-    /// misses such a member if it still gets heartbeats, because it then contacts no other host.
-    func withBrokenPaths(foundBy hosts: [MeasuredHost]) -> Status {
-        guard answer.role == .follower else { return self }
-        let down: [String] = members.filter { !$0.up && !$0.reachable }.map(\.name)
-        var status: Status = self
-        for host in hosts where host.answered && down.contains(host.name) {
-            if host.ways.allSatisfy({ $0.to != answer.leader }) { status.cutOff.append(host.name) }
-        }
-        return status
-    }
-}
-
 /// The results of probing all network paths, and the firewall rules that may explain a failure.
 struct PathSnapshot {
     var selfName: String

@@ -38,7 +38,7 @@ struct StatusCommand: ParsableCommand {
             if status.answer.role(at: now) != status.answer.role { status.forgetObservations() }
             let units = UnitReport(besideSocket: socket.path)
             let paint = TerminalColours(isOn: wantsColour())
-            let page = status.withSecondCopies().page(
+            let page = status.page(
                 at: now,
                 paint,
                 width: terminalWidth,

@@ -3,17 +3,22 @@
 package import ElectTypes
 
 extension DelayedMove: JSONWritable {
-    func problem(at now: Instant, showsTimes: Bool) -> Problem {
-        let left = until.map { (max(now, Instant(nanoseconds: $0)) - now).roundedText }
+    package var message: String {
+        "the leadership does not move to \(to) yet, because \(explanation)"
+    }
+
+    /// What the operator can do. The remaining time is left out if `now` is nil.
+    package func remedy(at now: Instant?) -> String {
+        "electd waits \(length(at: now)); to move it now, run "
+            + "\(command: "electctl transfer --to \(to)")"
+    }
+
+    private func length(at now: Instant?) -> String {
         // Only the suspect host itself knows when its ten minutes end.
-        let limit = cause == .suspect ? "10min" : left
-        let time = limit.map { showsTimes ? "for up to \($0)" : "for a limited time" }
-        return Problem(
-            .moveDelayed,
-            "the leadership does not move to \(to) yet, because \(explanation)",
-            remedy: "electd waits \(time ?? "until you change that"); to move it now, run "
-                + "\(command: "electctl transfer --to \(to)")"
-        )
+        if cause == .suspect { return now == nil ? "for a limited time" : "for up to 10min" }
+        guard let until else { return "until you change that" }
+        guard let now else { return "for a limited time" }
+        return "for up to \((max(now, Instant(nanoseconds: until)) - now).roundedText)"
     }
 
     private var explanation: String {
