@@ -72,7 +72,8 @@ static int prepare(const struct clinux_launch_settings *launch, const char *user
 
 // posix_spawn(3) would block the caller while a hung disk delays the exec.
 int clinux_launch(
-    const char *words, int count, const char *user, struct clinux_launch_settings launch) {
+    const char *words, int count, const char *variables, const char *user,
+    struct clinux_launch_settings launch) {
     const char *arguments[count + 1];
     for (int i = 0; i < count; i++, words += strlen(words) + 1) arguments[i] = words;
     arguments[count] = NULL;
@@ -84,6 +85,10 @@ int clinux_launch(
         return pid;
     }
     if (prepare(&launch, user, parent) < 0) _exit(126);
+    // glibc's putenv(3) removes a variable that is given without a value.
+    for (; *variables != 0; variables += strlen(variables) + 1) {
+        if (putenv((char *)variables) != 0) _exit(126);
+    }
     execvp(arguments[0], (char *const *)arguments);
     int reason = errno;
     dprintf(2, "%s: %s: %s\n", program_invocation_short_name, arguments[0], strerror(reason));

@@ -24,6 +24,8 @@ package struct Launch {
     /// The program gets this signal when the thread that started it ends.
     package var signalAtParentEnd: Int32?
     package var keepsBlockedSignals = false
+    /// Changes of the inherited environment, which are made in this order. Nil removes a variable.
+    package var variables: [(name: String, value: String?)] = []
     private let arguments: [[CChar]]
 
     /// - Parameter arguments: each ends with a NUL. They need not be UTF-8.
@@ -52,7 +54,12 @@ package struct Launch {
             keeps_blocked_signals: keepsBlockedSignals ? 1 : 0
         )
         let words = Array(arguments.joined())
-        let process = unsafe clinux_launch(words, Int32(arguments.count), user ?? "", launch)
+        let assignments: [String] = variables.map { name, value in
+            value.map { "\(name)=\($0)" } ?? name
+        }
+        let changes: [CChar] = assignments.flatMap(\.utf8CString) + [0]
+        let count = Int32(arguments.count)
+        let process = unsafe clinux_launch(words, count, changes, user ?? "", launch)
         return try checked(process, "fork")
     }
 

@@ -199,8 +199,10 @@ struct clinux_launch_settings {
     int keeps_blocked_signals;
 };
 // `words` are `count` arguments, each ending with a NUL. `user` is empty for that of this process.
+// `variables` are words like "NAME=value", or "NAME" to remove one, and end with an empty word.
 int clinux_launch(
-    const char *words, int count, const char *user, struct clinux_launch_settings launch);
+    const char *words, int count, const char *variables, const char *user,
+    struct clinux_launch_settings launch);
 
 enum { CLINUX_STOPPED = -1 };
 // Returns the next child that ended or stopped, 0 if there is none yet, or -ECHILD if there is no

@@ -78,23 +78,11 @@ struct Selection {
         )
     }
 
-    /// Runs `body` with the variables that the caller has set. In a program that is started there,
-    /// `ok-to-stop` covers the whole host, and not only the cluster that an option has selected.
-    static func withCallerVariables<Value>(_ body: () throws(SystemError) -> Value)
-        throws(SystemError) -> Value
-    {
-        let selected = variables
-        for (name, value) in callerVariables { ProcessEnvironment[name] = value }
-        defer { for (name, value) in selected { ProcessEnvironment[name] = value } }
-        return try body()
-    }
-
-    /// This is read at its first use, which `apply` makes before it changes the variables.
-    private static let callerVariables = variables
-
-    private static var variables: [(name: String, value: String?)] {
+    /// The variables as the caller has set them. In a program that gets them, `ok-to-stop` covers the
+    /// whole host, and not only the cluster that an option has selected. They are read at the first
+    /// use, which `apply` makes before it changes them.
+    static let callerVariables: [(name: String, value: String?)] =
         ["ELECTD_INSTANCE", "ELECTD_SOCKET"].map { ($0, ProcessEnvironment[$0]) }
-    }
 
     private mutating func readOptions(_ words: ArraySlice<String>) throws(Failure) {
         var rest = words

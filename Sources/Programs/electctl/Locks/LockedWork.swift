@@ -18,9 +18,9 @@ struct LockedWork {
         // A shell that has executed electctl may have left it children, such as the tee of a pipe.
         let inherited = reapChildren() ? descendants : nil
         try Children.adoptOrphans()
-        let status = try signals.runToEnd { () throws(SystemError) in
-            try Selection.withCallerVariables(Launch(bytes: command).start)
-        }
+        var launch = Launch(bytes: command)
+        launch.variables = Selection.callerVariables
+        let status = try signals.runToEnd(launch.start)
         // A command that handles the signal can exit with any status. Even a mere request for
         // progress counts, because it interrupts the `wait` of a shell script.
         let hadSignal = !signals.disturbances.isEmpty || signals.interruption != nil

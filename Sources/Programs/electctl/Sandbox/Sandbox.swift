@@ -24,6 +24,10 @@ struct Sandbox: ~Copyable {
     /// Variables to hide from the daemons. If the caller is a systemd service, they would otherwise
     /// use its cluster key, or send notifications in its name.
     private static let serviceVariables = ["CREDENTIALS_DIRECTORY", "NOTIFY_SOCKET"]
+    /// The caller's own variables of electd, which belong to another cluster.
+    private static var clusterVariables: [String] {
+        ProcessInfo.processInfo.environment.keys.filter { $0.hasPrefix("ELECTD_") }
+    }
 
     init() throws(SystemError) {
         let signals = try SignalForwarder()
@@ -43,7 +47,8 @@ struct Sandbox: ~Copyable {
         for host in hosts {
             try host.prepare(members: members, keyFile: keyFile, programs: programs)
         }
-        try startDaemons()
+        let hidden: [String] = Self.clusterVariables + Self.serviceVariables
+        for index in hosts.indices { try hosts[index].start(hiding: hidden) }
         let deadline = Instant.now() + Self.startTimeout
         while let host = hosts.first(where: { !followsFirstHost($0) }) {
             try wait(timeout: .milliseconds(20))
@@ -64,8 +69,11 @@ struct Sandbox: ~Copyable {
             "ELECTD_SANDBOX_SOCKETS": hosts.map(\.socket),
             "ELECTD_SANDBOX_PIDS": hosts.map { "\($0.process)" },
         ]
-        for (name, values) in variables { ProcessEnvironment[name] = values.joined(separator: " ") }
         var launch = Launch(bytes: command)
+        launch.variables = Self.clusterVariables.map { ($0, nil) }
+        for (name, values) in variables {
+            launch.variables.append((name, values.joined(separator: " ")))
+        }
         launch.signalAtParentEnd = SIGTERM
         // The command must not start after a signal that has arrived since the last wait.
         try wait(timeout: .zero)
@@ -92,16 +100,6 @@ struct Sandbox: ~Copyable {
         do { try FileManager.default.removeItem(atPath: directory) } catch {
             standardError("electctl: cannot remove \(directory): \(error)")
         }
-    }
-
-    private mutating func startDaemons() throws(SystemError) {
-        let inherited = ProcessInfo.processInfo.environment
-        let hidden = inherited.filter { Self.serviceVariables.contains($0.key) }
-        for name in inherited.keys where name.hasPrefix("ELECTD_") || hidden[name] != nil {
-            ProcessEnvironment[name] = nil
-        }
-        for index in hosts.indices { try hosts[index].start() }
-        for (name, value) in hidden { ProcessEnvironment[name] = value }
     }
 
     /// Whether `host` sees the first host as the leader and all voters as reachable. If another

@@ -37,10 +37,11 @@ struct SandboxHost {
         try members.prepare(name, at: "\(directory)/state", isKeyNew: true)
     }
 
-    mutating func start() throws(SystemError) {
+    mutating func start(hiding variables: [String]) throws(SystemError) {
         let log = try Directory.open(directory).create("electd.log", mode: 0o644)
         var launch = Launch([Self.daemon, "--config", "\(directory)/electd.conf"])
         launch.streams = (nil, log.descriptor.rawValue, log.descriptor.rawValue)
+        launch.variables = variables.map { ($0, nil) }
         // Ctrl-C must not reach the daemons, because the command may need them for its clean-up.
         launch.group = .new
         launch.signalAtParentEnd = SIGKILL
