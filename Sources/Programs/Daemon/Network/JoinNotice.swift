@@ -30,9 +30,7 @@ struct JoinNotice {
         guard due <= now else { return nil }
         warnAt = now + Self.interval
         if join.isEmpty {
-            return
-                "this electd belongs to no cluster: run \(command: "electctl join") with the token of a member, "
-                + "or \(command: "electctl leave") and \(command: "electctl create") to start a new cluster"
+            return "this electd belongs to no cluster: \(Prerequisite.clusterRemedy)"
         }
         return
             "no host answers at \(join.joined(separator: " ")) (Join=): start electd there, check the "

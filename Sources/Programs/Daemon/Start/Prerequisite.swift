@@ -147,9 +147,13 @@ enum Prerequisite: Equatable {
             "copy the key from a member to the file that LoadCredential= names in electd's unit"
         case .name: "set one, or write Name= in [Node]"
         case .fileSystem: "mount it, or remove its mount unit or line in /etc/fstab"
-        case .membership:
-            "if it was a member, mount its disk; otherwise run \(command: "electctl join") with the token of a "
-                + "member, or \(command: "electctl leave") and \(command: "electctl create") to create a cluster"
+        case .membership: "if it was a member, mount its disk; otherwise \(Self.clusterRemedy)"
         }
+    }
+
+    /// How a host that has a key, but no cluster, gets into one.
+    static var clusterRemedy: String {
+        "run \(command: "electctl join") with the token of a member, or "
+            + "\(command: "electctl leave") and \(command: "electctl create") to create a cluster"
     }
 }
