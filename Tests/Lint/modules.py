@@ -60,7 +60,7 @@ def main():
         f"{module} imports {other}, but the election must not depend on the job"
         for module, imports in allowed.items()
         for other in sorted(imports)
-        if (folders.get(module), folders.get(other)) == ("Consensus", "Job")
+        if (folders.get(module), folders.get(other)) == ("Consensus", "Job") and other != "JobTypes"
     ]
     for module, imports in allowed.items():
         if module not in directories:

@@ -2,6 +2,7 @@
 
 public import Control
 public import ElectTypes
+public import JobTypes
 
 /// The configuration of one host, checked as a whole: no value is missing, out of range or
 /// contradictory.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ElectTypes
+import JobTypes
 
 extension ReadySettings {
     /// Adds the health checks of one line of `[Ready]`. An empty value removes all checks of this

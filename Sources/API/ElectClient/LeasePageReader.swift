@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 public import Control
-package import Linux
+package import JobTypes
+import Linux
 import Synchronization
 import SystemPackage
 

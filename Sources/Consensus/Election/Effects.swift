@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+public import JobTypes
 public import Paxos
 
 /// Everything that can happen to a replica. `Replica.step` handles one input at a time.

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import JobTypes
+
 /// The requests that a peer has not answered yet, and when to send them again.
 struct Retransmission: Hashable, Sendable {
     /// At most one of each kind.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import Election
+import JobTypes
 import Paxos
 
 /// The field `units` has one byte for each host, which is an index into this list.

@@ -3,6 +3,7 @@
 import Config
 import Control
 import Glibc
+import JobTypes
 import Linux
 
 /// Tests one condition again and again, one test at a time.

@@ -4,6 +4,7 @@ package import Config
 package import Control
 import ElectClient
 import Glibc
+import JobTypes
 import Linux
 import SystemPackage
 

@@ -2,6 +2,7 @@
 
 import Control
 import Glibc
+import JobTypes
 import Linux
 import SystemPackage
 

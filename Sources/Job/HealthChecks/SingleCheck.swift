@@ -4,6 +4,7 @@ package import Config
 package import Control
 package import ElectTypes
 import Glibc
+package import JobTypes
 import Linux
 import SystemPackage
 

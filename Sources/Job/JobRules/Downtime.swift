@@ -7,6 +7,7 @@
 //            '───────────────────────── no job ───────────────────────'
 
 package import ElectTypes
+package import JobTypes
 
 /// Measures outages as this host sees them: the periods in which the cluster had no leader, and
 /// those in which the job did not run.

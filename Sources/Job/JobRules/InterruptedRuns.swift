@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 package import ElectTypes
+package import JobTypes
 
 /// Remembers the scheduled runs that ended because the job was stopped or its leader was lost.
 /// Every host works this out from the heartbeats, because the former leader may be gone by the time

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 package import ElectTypes
+package import JobTypes
 
 /// The inputs from which the daemon derives the `JobState` that `electctl status` shows.
 package struct JobFacts: Equatable {

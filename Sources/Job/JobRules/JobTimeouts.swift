@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 package import ElectTypes
+import JobTypes
 
 /// How long the daemon, electd-switch and the guard wait for each other and for units. The
 /// deadlines that follow from an expiring lease are in `JobEnd` instead.

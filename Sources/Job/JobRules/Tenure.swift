@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 package import ElectTypes
+import JobTypes
 
 /// Decides how long the command of `electctl run` may keep running under one epoch, and when it
 /// gets SIGTERM and SIGKILL. Two processes watch the command, electctl and a guard that it forks,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
+import JobTypes
 
 /// Measures for how long a leader has run nothing, to tell an outage of the job from a restart.
 /// The gaps of a crash loop add up, because only a steady run starts the count again.

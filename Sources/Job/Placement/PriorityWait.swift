@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 package import Election
+package import JobTypes
 import Paxos
 
 /// Delays a move for a priority until the scheduled runs under way have finished. The other moves

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
+import JobTypes
 import Paxos
 
 /// How the job has fared on the present leader and on earlier ones.

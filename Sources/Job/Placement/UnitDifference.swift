@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package import Election
+import Election
+package import JobTypes
 public import Paxos
 
 /// A leader unit that is installed on some of the possible leaders, but not on those in

@@ -4,9 +4,11 @@ import Config
 import Control
 import Glibc
 import JobRules
+import JobTypes
 import Linux
-import SystemPackage
 import Systemd
+import SystemdBus
+import SystemPackage
 
 /// The main loop of electd-guard.service, which kills the leader units shortly before the lease ends.
 /// It only performs what `GuardRules` decides.

@@ -5,10 +5,11 @@ import Control
 import ElectClient
 import Glibc
 import JobRules
+import JobTypes
 import Linux
 import Paxos
-import SystemPackage
 import Systemd
+import SystemPackage
 
 /// The main loop of electd-switch. Each turn observes the host, lets the `Supervisor` decide, performs
 /// its actions, and then waits for the next event.

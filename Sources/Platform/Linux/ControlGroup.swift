@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package import ElectTypes
+package import JobTypes
 import SystemPackage
 
 /// One lifetime of a control group of cgroup v2. The kernel removes only empty groups, so a group

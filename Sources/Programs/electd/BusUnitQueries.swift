@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import HealthChecks
+import JobRules
+import JobTypes
 import Linux
-import Systemd
+import SystemdBus
 
 /// Answers the `Unit=` health checks like `systemctl is-active`, over one lasting D-Bus connection.
 final class BusUnitQueries: UnitStateQueries {

@@ -3,6 +3,7 @@
 import Control
 import ElectClient
 import Glibc
+import JobTypes
 import Linux
 import Synchronization
 import Testing

@@ -21,12 +21,12 @@ from mutant import Mutant
 
 CORE = [
     "ElectTypes", "Paxos", "Placement", "Election", "Wire", "RecordFormat", "Scenarios", "GoldenFile", "LongTests",
-    "ForkIsolation",
+    "ForkIsolation", "JobTypes",
 ]
 SHELL = CORE + [
     "CLinux", "Linux", "CSystemd", "Systemd", "Config", "Control", "StateStore", "Session", "JobRules", "JobHost",
     "Daemon", "ElectClient", "FakeElectd", "electd-switch", "HealthChecks", "VirtualIP", "electd", "electctl",
-    "electbench",
+    "SystemdBus", "electbench",
     # Of this module, only the tests that a mutant names are run.
     "ElectctlTests",
 ]
@@ -39,7 +39,7 @@ TESTS = {
 }
 SEEDS = [
     "ElectTypes", "Paxos", "Placement", "Election", "Wire", "RecordFormat", "Session", "JobRules", "JobHost",
-    "Simulator", "seeds",
+    "JobTypes", "Simulator", "seeds",
 ]
 TARGETS = {"core": CORE, "shell": SHELL, "seeds": SEEDS}
 BUILDS = {

@@ -2,6 +2,7 @@
 
 import Control
 import ElectTypes
+import JobTypes
 import Testing
 
 @Suite("the name of a scheduled run")

@@ -5,6 +5,7 @@ import Election
 import FakeElectd
 import ForkIsolation
 import JobRules
+import JobTypes
 import Linux
 import Testing
 

@@ -6,6 +6,7 @@ import ForkIsolation
 import Glibc
 import JobHost
 import JobRules
+import JobTypes
 import Linux
 import Paxos
 import Testing

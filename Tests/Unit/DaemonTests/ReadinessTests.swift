@@ -2,6 +2,7 @@
 
 import Config
 import ElectTypes
+import JobTypes
 import Testing
 
 @testable import JobRules

@@ -5,6 +5,7 @@ import Election
 import FakeElectd
 import Glibc
 import JobRules
+import JobTypes
 import Linux
 import SystemPackage
 import Testing

@@ -2,6 +2,7 @@
 
 import Control
 import ElectTypes
+import JobTypes
 import LongTests
 import Paxos
 import Testing

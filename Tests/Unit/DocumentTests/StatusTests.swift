@@ -5,6 +5,7 @@ import ElectTypes
 import Election
 import FakeElectd
 import Foundation
+import JobTypes
 import Testing
 
 @Suite("the documents about the status, the lease page and the replies")

@@ -4,6 +4,7 @@ import Control
 import ElectTypes
 import FakeElectd
 import Foundation
+import JobTypes
 import Testing
 
 @testable import electctl

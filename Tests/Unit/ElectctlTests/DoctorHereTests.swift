@@ -7,6 +7,7 @@ import FakeElectd
 import ForkIsolation
 import Glibc
 import JobRules
+import JobTypes
 import StateStore
 import SystemPackage
 import Testing

@@ -4,6 +4,7 @@ import Control
 import ElectTypes
 import FakeElectd
 import FoundationEssentials
+import JobTypes
 import Testing
 
 @testable import electctl

@@ -3,6 +3,7 @@
 import Control
 import ElectTypes
 import FakeElectd
+import JobTypes
 import Testing
 
 @testable import electctl

@@ -5,6 +5,7 @@ import Control
 import ElectTypes
 import FakeElectd
 import ForkIsolation
+import JobTypes
 import Testing
 
 @testable import electctl

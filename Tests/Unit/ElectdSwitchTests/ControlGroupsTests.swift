@@ -4,6 +4,7 @@ import ElectTypes
 import ForkIsolation
 import Glibc
 import JobRules
+import JobTypes
 import Testing
 
 @testable import electd_switch

@@ -2,6 +2,7 @@
 
 import ElectTypes
 import JobRules
+import JobTypes
 import Testing
 
 @testable import electd_switch

@@ -2,6 +2,7 @@
 
 import ElectTypes
 import Foundation
+import JobTypes
 import Testing
 
 @testable import JobRules

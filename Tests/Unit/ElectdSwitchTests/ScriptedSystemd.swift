@@ -2,7 +2,8 @@
 
 import ElectTypes
 import JobRules
-import Systemd
+import JobTypes
+import SystemdBus
 
 @testable import electd_switch
 

@@ -3,6 +3,7 @@
 import ElectTypes
 import Foundation
 import JobRules
+import JobTypes
 import Testing
 
 @testable import electd_switch

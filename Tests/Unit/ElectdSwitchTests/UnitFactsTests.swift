@@ -2,7 +2,8 @@
 
 import ElectTypes
 import Foundation
-import Systemd
+import JobTypes
+import SystemdBus
 import Testing
 
 @testable import JobRules

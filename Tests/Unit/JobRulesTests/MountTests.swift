@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ElectTypes
+import JobTypes
 import Testing
 
 @testable import JobRules

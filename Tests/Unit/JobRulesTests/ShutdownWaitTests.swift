@@ -2,6 +2,7 @@
 
 import ElectTypes
 import JobRules
+import JobTypes
 import Testing
 
 @Suite("how long a voter that shuts down keeps voting")

@@ -2,6 +2,7 @@
 
 import Election
 import GoldenFile
+import JobTypes
 import Paxos
 import Testing
 import Wire

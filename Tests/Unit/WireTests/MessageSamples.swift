@@ -3,6 +3,7 @@
 import ElectTypes
 import Election
 import GoldenFile
+import JobTypes
 import Paxos
 import Testing
 

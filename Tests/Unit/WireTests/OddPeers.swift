@@ -3,6 +3,7 @@
 import Election
 import Glibc
 import GoldenFile
+import JobTypes
 import LongTests
 import Paxos
 import Testing

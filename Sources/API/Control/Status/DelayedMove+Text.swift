@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 package import ElectTypes
+import JobTypes
 
 extension DelayedMove: JSONWritable {
     package var message: String {

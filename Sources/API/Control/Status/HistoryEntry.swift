@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import FoundationEssentials
+import JobTypes
 
 /// A decree in this host's history.
 public struct HistoryEntry: Hashable, Sendable, Decodable {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ElectTypes
+import JobTypes
 
 /// Why a host knows no leader. The raw value is the field `cause` of its status.
 package enum NoLeaderCause: String, CaseIterable {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package import ElectTypes
+package import JobTypes
 
 /// One reason why a host is not ready, with a code for programs beside the sentence for people.
 public struct UnreadyCause: Hashable, Sendable, Decodable, JSONWritable {

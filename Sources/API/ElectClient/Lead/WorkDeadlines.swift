@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Control
+import JobTypes
 import Linux
 
 /// Decides when the work of one epoch is asked to stop, and by when it must have ended.

@@ -40,8 +40,6 @@ package struct Instance: Hashable, Comparable, Sendable, CustomStringConvertible
     package var runtimeDirectory: String { "/run/electd\(suffix)" }
     package var socket: String { RuntimeFile.socket.path(in: runtimeDirectory) }
 
-    package func path(of file: SwitchFile) -> String { file.path(runtime: runtimeDirectory) }
-
     /// The generator leaves this empty file in its directory if the leader's target has units.
     package var jobMarkerFile: String { "electd-has-job\(suffix)" }
 

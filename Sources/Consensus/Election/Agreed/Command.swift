@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ElectTypes
+import JobTypes
 public import Paxos
 
 /// A change that an operator asks the leader for. It states an intention, which the leader applies

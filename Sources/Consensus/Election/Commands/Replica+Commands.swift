@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import JobTypes
 import Paxos
 
 // The leader turns the commands of its `CommandQueue` into decrees, and sends the replies.

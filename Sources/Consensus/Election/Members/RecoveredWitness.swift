@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import JobTypes
 import Paxos
 
 // A cluster needs a leader to admit hosts, so a witness that is recovered must lead at first

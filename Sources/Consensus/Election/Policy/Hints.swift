@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+public import JobTypes
 public import Paxos
 
 // What each message carries for the job. No vote, grant or lease depends on a hint.

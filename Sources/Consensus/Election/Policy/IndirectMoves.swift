@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import JobTypes
 import Paxos
 
 /// The back-off for moves to a host that only the other voters can reach.

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+package import JobTypes
+
 /// Computes how long a network outage the leader's job survives, and how much time it then has to
 /// stop. It assumes the worst case, an outage that begins just before a renewal:
 ///

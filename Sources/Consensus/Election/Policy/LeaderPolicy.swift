@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+public import JobTypes
 public import Paxos
 
 /// Tells a replica which hosts make good leaders, and when a leader should hand over without a

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import JobTypes
 import Paxos
 
 /// Finds out whether this host is a sick leader: one that keeps renewing its lease so late that the

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+public import JobTypes
 public import Paxos
 
 /// The election alone: all hosts are equally good, and a leader hands over only when it is told to.

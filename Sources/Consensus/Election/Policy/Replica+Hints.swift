@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import JobTypes
 package import Paxos
 
 // The hints that this host puts into its messages, and what they tell it about disks.

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import JobTypes
 import Paxos
 
 // A move is a hand-over without a command. The leader asks its policy again at each heartbeat while

@@ -15,6 +15,7 @@
 //      in any other way                       its Restart=, or electd-switch   yes
 
 import ElectTypes
+import JobTypes
 
 /// Why a unit that should run does not.
 enum DownReason: Equatable {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 package import ElectTypes
+package import JobTypes
 
 /// Decides whether this host could start the job now. If it could not, it is not ready, so that
 /// leadership goes to another host.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package import ElectTypes
+package import JobTypes
 
 /// What systemd's start and stop jobs have done to a unit since it last ran. No property of the
 /// unit shows this. In this file, "job" means a job in systemd's queue, not the leader's workload.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 package import ElectTypes
+import JobTypes
 
 /// Decides when failing units make this host unready (`MoveAfter=`).
 ///

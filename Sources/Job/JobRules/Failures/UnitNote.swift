@@ -4,7 +4,7 @@
 // just like stopped ones, as inactive with the result `success`. electd therefore assumes a failure
 // unless there is evidence that the unit was meant to stop.
 
-package import ElectTypes
+package import JobTypes
 
 /// Facts about a unit that systemd forgets. They are kept in the file `notes`, so that they survive
 /// a restart of electd-switch.

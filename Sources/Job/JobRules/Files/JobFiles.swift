@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 package import ElectTypes
+package import JobTypes
 
 /// What the guard tells the daemon while it stops the leader units in place of electd-switch. Each
 /// verdict includes a promise to kill processes later, which a dead or suspended guard cannot keep.

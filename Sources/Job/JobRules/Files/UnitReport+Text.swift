@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package import ElectTypes
+import ElectTypes
+package import JobTypes
 
 // Each line of the file `report` has a kind, a unit, and sometimes a detail:
 //

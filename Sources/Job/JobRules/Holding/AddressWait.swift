@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 package import ElectTypes
+import JobTypes
 
 /// The virtual IPs that may be on this host under `electctl run`. The daemon records this in the lease
 /// page, because a holder can be killed while the daemon is down.

@@ -23,6 +23,7 @@
 // outlives a killed process.
 
 package import ElectTypes
+import JobTypes
 
 /// A reply to Hold or KeepHold.
 package struct HoldUpdate: Equatable {

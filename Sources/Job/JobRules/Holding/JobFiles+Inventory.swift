@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package import ElectTypes
-
 // Extracts from the report of electd-switch what the daemon shares with other hosts: the names of
 // the leader units, and the last runs of timers.
+
+package import JobTypes
 
 extension JobFiles {
     /// The leader units of this host, under the names that they have on all hosts. Empty if no job

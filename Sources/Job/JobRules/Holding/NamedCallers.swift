@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
+import JobTypes
 
 /// Lets only one of the callers with the same program name work, such as the workers of a web server.
 ///

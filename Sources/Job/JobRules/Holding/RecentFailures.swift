@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ElectTypes
+import JobTypes
 
 /// The checks that fail on this host, or have failed recently. Hosts compare these sets to choose
 /// the least broken leader when none of them is ready.

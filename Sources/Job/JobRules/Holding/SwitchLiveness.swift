@@ -9,6 +9,7 @@
 // longer before it becomes unready. Without `MoveAfter=`, it stays ready until a hand-over begins.
 
 package import ElectTypes
+import JobTypes
 
 /// The daemon's liveness check of electd-switch: decides whether it can still start and stop units.
 package struct SwitchLiveness {

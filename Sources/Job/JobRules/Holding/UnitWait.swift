@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ElectTypes
+import JobTypes
 import Paxos
 
 /// Decides how a hand-over proceeds while leader units may still be running. A hand-over ignores a

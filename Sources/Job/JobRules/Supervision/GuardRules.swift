@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 package import ElectTypes
+package import JobTypes
 
 /// The rules of the guard, a separate process that kills the leader units before the lease expires.
 /// That decision needs only files and the lease page, so it works even if the daemon, electd-switch

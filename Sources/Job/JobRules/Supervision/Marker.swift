@@ -12,7 +12,7 @@
 //
 // If the stop fails and the unit starts again, the marker is `repeated` instead of `begun`.
 
-import ElectTypes
+import JobTypes
 
 /// Records whether a promotion may be in effect.
 package enum Marker: Equatable {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package import ElectTypes
+package import JobTypes
 
 /// The processes of a leader unit whose main process has moved into a scope, as a snap's does. They
 /// must end with the unit. However, the scope may also hold unrelated processes, now or later, so

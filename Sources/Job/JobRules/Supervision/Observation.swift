@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 package import ElectTypes
+package import JobTypes
 
 /// The state of a unit: what systemd says, and what the kernel says.
 @dynamicMemberLookup

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 package import ElectTypes
+package import JobTypes
 
 /// Decides how long a voter that shuts down keeps its vote for the leader's job.
 ///

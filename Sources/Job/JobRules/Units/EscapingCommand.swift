@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package import ElectTypes
+package import JobTypes
 
 /// Recognises commands that start processes outside their unit's control group, where killing the
 /// unit does not reach them. Only the leader can observe where the processes really run. Inspecting

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package import ElectTypes
+package import JobTypes
 
 /// The services to kill if a demotion fails or is late. A killed service restarts as a replica, so
 /// the kill undoes a promotion as surely as its demotion would.

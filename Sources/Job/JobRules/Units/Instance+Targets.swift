@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 package import ElectTypes
+package import JobTypes
 
 extension Instance {
     package func target(_ side: Side) -> UnitName { "electd-\(side.rawValue)\(suffix).target" }

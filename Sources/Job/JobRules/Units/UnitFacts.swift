@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 package import ElectTypes
+package import JobTypes
 
 /// The two groups of units that electd manages: those that run on the leader, and those that run on
 /// followers. Each group has a gate (`OpenGate`), and at most one of the two is open on a host.

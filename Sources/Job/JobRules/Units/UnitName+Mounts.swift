@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package import ElectTypes
+package import JobTypes
 
 extension UnitName {
     /// The directory for which a mount unit stands, as `systemd-escape --unescape --path` prints it.

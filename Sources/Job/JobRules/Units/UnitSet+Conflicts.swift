@@ -3,7 +3,7 @@
 // A unit with the gates of two clusters runs only while both choose the same host. New clusters
 // usually do, so this mistake would otherwise go unnoticed until the first failover.
 
-import ElectTypes
+import JobTypes
 
 extension UnitSet {
     /// The sets of the other clusters whose gates are on units of this one.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ElectTypes
+import JobTypes
 
 extension UnitName {
     /// Whether the name has a specifier whose value differs on each host; see systemd.unit(5).

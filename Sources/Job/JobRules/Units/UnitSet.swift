@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 package import ElectTypes
+package import JobTypes
 
 /// Works out which units run only on the leader, and which only on followers. Each group starts
 /// with the units that its target pulls in, called its members. It also includes, recursively,

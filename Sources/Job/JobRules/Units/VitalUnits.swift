@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 package import ElectTypes
+package import JobTypes
 
 /// The units that boot, login, the network or electd need. electd never gates, stops or kills them.
 package struct VitalUnits {

@@ -3,7 +3,7 @@
 import ElectTypes
 import Glibc
 import JobRules
-import Systemd
+import SystemdBus
 
 extension LastStart {
     static let properties: Set = [

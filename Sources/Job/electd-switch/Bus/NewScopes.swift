@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
+import JobRules
+import JobTypes
 
 /// Notices in systemd's events when a scope appears, so that `EscapeWatch` can examine it at once.
 struct NewScopes {

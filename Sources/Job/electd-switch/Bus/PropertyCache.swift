@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import JobRules
-import Systemd
+import JobTypes
+import SystemdBus
 
 /// A request for properties of a unit that systemd's list of states does not include.
 enum PropertyQuery: Equatable {

@@ -2,6 +2,7 @@
 
 import ElectTypes
 import JobRules
+import JobTypes
 
 /// Collects the definitions of units until they form a complete `UnitSet`. The previous set stays
 /// in use meanwhile, because reading all definitions after a daemon-reload can take several turns

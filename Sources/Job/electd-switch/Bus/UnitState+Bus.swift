@@ -3,7 +3,7 @@
 import ElectTypes
 import Glibc
 import JobRules
-import Systemd
+import SystemdBus
 
 extension UnitState.Details {
     static let properties: Set = [

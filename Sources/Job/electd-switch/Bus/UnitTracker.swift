@@ -2,7 +2,8 @@
 
 import ElectTypes
 import JobRules
-import Systemd
+import JobTypes
+import SystemdBus
 
 /// Decides what to ask systemd, and derives the units and their states from its events and replies.
 /// It does no I/O and has no clock: `UnitWatch` performs the queries, and tests answer them from

@@ -2,8 +2,10 @@
 
 import Control
 import JobRules
+import JobTypes
 import Linux
 import Systemd
+import SystemdBus
 
 /// The connection of electd-switch to systemd. It sends the supervisor's requests, and performs the
 /// queries of the `UnitTracker`.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import JobRules
+import JobTypes
 import Linux
 
 /// A line of /etc/fstab, with the meaning that systemd.mount(5) gives to its options.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import JobRules
+import JobTypes
 import Linux
 
 /// Finds the local file systems that only the leader's units require. They must become leader units

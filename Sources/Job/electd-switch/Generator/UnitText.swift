@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Config
-import ElectTypes
 import JobRules
+import JobTypes
 import Linux
 import SystemPackage
 

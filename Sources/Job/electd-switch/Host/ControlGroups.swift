@@ -2,6 +2,7 @@
 
 import Glibc
 import JobRules
+import JobTypes
 import Linux
 
 /// Lists and kills the processes of units through their control groups. This needs only the kernel, so

@@ -2,6 +2,7 @@
 
 import Glibc
 import JobRules
+import JobTypes
 import Linux
 
 /// Finds work that the leader's units have started outside their control groups, where killing the

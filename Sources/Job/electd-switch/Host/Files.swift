@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import JobRules
+import JobTypes
 import Linux
 
 /// The text of a file, or nil if it cannot be read.

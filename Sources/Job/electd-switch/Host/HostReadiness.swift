@@ -3,6 +3,7 @@
 import Control
 import ElectClient
 import JobRules
+import JobTypes
 import Linux
 import SystemPackage
 

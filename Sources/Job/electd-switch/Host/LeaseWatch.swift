@@ -4,6 +4,7 @@ import Control
 import ElectClient
 import ElectTypes
 import JobRules
+import JobTypes
 import Linux
 
 extension LeaseTimes {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import JobRules
+import JobTypes
 import Linux
 
 /// Finds leader units whose main process has moved itself into a scope, as `/snap/bin/PROGRAM` and

@@ -2,6 +2,7 @@
 
 import Glibc
 import JobRules
+import JobTypes
 import Linux
 import SystemPackage
 

@@ -2,6 +2,7 @@
 
 import Glibc
 import JobRules
+import JobTypes
 import Linux
 
 /// Follows the login sessions that leader units open with su(1), as many start scripts do. PAM moves su

@@ -3,6 +3,7 @@
 import Control
 import Glibc
 import JobRules
+import JobTypes
 import Linux
 import Systemd
 

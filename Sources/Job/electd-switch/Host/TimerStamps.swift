@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import JobRules
+import JobTypes
 import Linux
 
 /// Tells systemd when each calendar timer last fired on any host, so that a new leader does not

@@ -2,6 +2,7 @@
 
 import Control
 import ElectTypes
+import JobTypes
 
 extension Diagnosis {
     /// Sums up the problems of a status in a headline and a severity.

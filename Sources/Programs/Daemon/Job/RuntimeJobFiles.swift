@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import JobRules
+import JobTypes
 import Linux
 import Placement
 

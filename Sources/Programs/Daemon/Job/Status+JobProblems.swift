@@ -4,6 +4,7 @@
 
 import Control
 import ElectTypes
+import JobTypes
 
 extension Status {
     /// How long the leader, or all standbys, may lack the job before that counts as a fault. Until

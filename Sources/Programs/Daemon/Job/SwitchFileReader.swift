@@ -3,6 +3,7 @@
 import Config
 import ElectTypes
 import JobRules
+import JobTypes
 import Linux
 import SystemPackage
 

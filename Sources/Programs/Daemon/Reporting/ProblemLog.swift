@@ -2,6 +2,7 @@
 
 import Control
 import ElectTypes
+import JobTypes
 
 /// Selects the problems for the journal, so that each is logged once, when it begins.
 struct ProblemLog {

@@ -3,6 +3,7 @@
 import Config
 import Control
 import Election
+import JobTypes
 import Linux
 import Paxos
 

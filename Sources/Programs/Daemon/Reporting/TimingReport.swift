@@ -11,6 +11,7 @@
 import Control
 import ElectTypes
 import Election
+import JobTypes
 import Linux
 
 /// Computes the reply of GetTiming.

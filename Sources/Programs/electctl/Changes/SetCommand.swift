@@ -5,6 +5,7 @@ import Config
 import Control
 import ElectClient
 import ElectTypes
+import JobTypes
 
 /// `electctl set` parses `key=value` arguments into a change of the settings or of one member.
 struct SetCommand: ParsableCommand {

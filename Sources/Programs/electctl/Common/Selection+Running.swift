@@ -5,6 +5,7 @@ import Config
 import Control
 import ElectClient
 import ElectTypes
+import JobTypes
 
 extension Selection {
     /// Runs the command once or for each cluster, as its `Scope` says.

@@ -5,6 +5,7 @@
 
 import Control
 import ElectTypes
+import JobTypes
 import Linux
 
 func examine(leaderOf status: Status, _ setup: Setup?) -> Examination {

@@ -5,6 +5,7 @@ import Control
 import ElectTypes
 import Glibc
 import JobRules
+import JobTypes
 import Linux
 import SystemPackage
 

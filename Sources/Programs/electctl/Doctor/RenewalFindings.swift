@@ -3,6 +3,7 @@
 import Control
 import ElectTypes
 import Election
+import JobTypes
 
 extension TimingReply {
     /// Examines how late the lease renewals were. Returns nil if this host has not led in the last

@@ -3,6 +3,7 @@
 import Config
 import Control
 import ElectTypes
+import JobRules
 import Linux
 
 /// The state of electd's own services, which an administrator may have masked or disabled.

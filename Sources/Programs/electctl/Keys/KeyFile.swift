@@ -3,6 +3,7 @@
 import Config
 import Control
 import ElectTypes
+import JobTypes
 import Linux
 
 /// The file from which electd takes the cluster key at its next start.

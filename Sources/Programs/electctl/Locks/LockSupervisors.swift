@@ -3,6 +3,7 @@
 import ElectClient
 import ElectTypes
 import JobRules
+import JobTypes
 import Linux
 import VirtualIP
 

@@ -3,6 +3,7 @@
 import Control
 import ElectTypes
 import JobRules
+import JobTypes
 
 /// Judges for `transfer --verify` whether the job works on a new leader.
 struct JobTrial {

@@ -5,6 +5,7 @@ import Config
 import Control
 import ElectClient
 import ElectTypes
+import JobTypes
 import Linux
 
 /// A command that waits for a yes which can become a no again. On a host with several clusters, all

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Control
-import ElectTypes
+import JobTypes
 import Linux
 
 extension RunWait {

@@ -4,6 +4,7 @@ import Control
 import ElectClient
 import ElectTypes
 import JobRules
+import JobTypes
 import Linux
 
 /// The steps that `transfer --verify` adds around the transfer. A standby never starts the job, so

@@ -4,6 +4,7 @@ import ArgumentParser
 import Control
 import ElectClient
 import ElectTypes
+import JobTypes
 import Linux
 
 /// `electctl job` tells monitoring and scripts whether the job runs anywhere in the cluster.

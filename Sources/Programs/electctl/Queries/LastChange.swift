@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Control
-import ElectTypes
 import Election
+import JobTypes
 
 extension HistoryEntry {
     /// This decree in plain words, for `electctl status`. The history itself is terse, and cannot be

@@ -6,6 +6,7 @@ import ElectClient
 import ElectTypes
 import Election
 import JobRules
+import JobTypes
 import Linux
 
 /// `electctl status` shows this host's view of the cluster on one page.

@@ -5,6 +5,7 @@ import Config
 import Control
 import ElectTypes
 import Glibc
+import JobTypes
 import Linux
 import HealthChecks
 

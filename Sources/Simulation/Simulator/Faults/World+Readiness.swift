@@ -3,6 +3,7 @@
 import Election
 import JobHost
 import JobRules
+import JobTypes
 import Paxos
 
 // The fault `readiness`: hosts become unready and ready again. The replica is told directly, without the

@@ -3,6 +3,7 @@
 import Election
 import JobHost
 import JobRules
+import JobTypes
 import Paxos
 
 // The trial at the end of a world with `JobFeature.permanentProgram`: the leader must run the program

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import Election
 import JobRules
+import JobTypes
 import Paxos
 
 /// What the checks remember about the job.

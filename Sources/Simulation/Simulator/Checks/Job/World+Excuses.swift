@@ -3,6 +3,7 @@
 import Election
 import JobHost
 import JobRules
+import JobTypes
 import Paxos
 
 // Decides from the true state of the hosts whether an `Excuse` allows the job to stay down.

@@ -3,6 +3,7 @@
 import Election
 import JobHost
 import JobRules
+import JobTypes
 import Paxos
 
 // Every host publishes the state of the job, and that state must be true. All checks in this file

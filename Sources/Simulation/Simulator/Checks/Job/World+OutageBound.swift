@@ -3,6 +3,7 @@
 import Election
 import JobHost
 import JobRules
+import JobTypes
 import Paxos
 import Placement
 

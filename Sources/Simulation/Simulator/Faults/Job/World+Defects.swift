@@ -3,6 +3,7 @@
 import Election
 import JobHost
 import JobRules
+import JobTypes
 import Paxos
 
 // In most worlds of the profile `jobs`, one host stays broken after the random faults. A job that is

@@ -2,6 +2,7 @@
 
 import Election
 import JobRules
+import JobTypes
 import Paxos
 
 /// Which hosts have which of the job's units. Operators forget hosts, and electd must still find one

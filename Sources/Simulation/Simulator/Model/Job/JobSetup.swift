@@ -2,6 +2,7 @@
 
 import Election
 import JobRules
+import JobTypes
 
 /// The configuration of a world's job, which is either a command under `electctl run` or a set of
 /// systemd units. `Installation` says which of the units each host has.

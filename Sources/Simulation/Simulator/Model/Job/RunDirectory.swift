@@ -3,6 +3,7 @@
 import ElectTypes
 import Election
 import JobRules
+import JobTypes
 import Paxos
 
 /// The files in /run through which the daemon, electd-switch and the guard talk to each other.

@@ -2,6 +2,7 @@
 
 import Election
 import JobRules
+import JobTypes
 import Paxos
 
 /// What systemd and the kernel know about the units of one host.

@@ -3,6 +3,7 @@
 import Election
 import JobHost
 import JobRules
+import JobTypes
 import Paxos
 
 // The shell around `GuardRules`. The guard ends the job when the lease runs out, even if electd-switch

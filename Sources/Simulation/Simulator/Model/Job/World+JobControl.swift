@@ -3,6 +3,7 @@
 import Election
 import JobHost
 import JobRules
+import JobTypes
 import Paxos
 
 // The shell around `JobHost`, which holds the job's rules inside the daemon.

@@ -3,6 +3,7 @@
 import Election
 import JobHost
 import JobRules
+import JobTypes
 import Paxos
 
 // What the effects of the job's rules do to the files in /run, to the holder and to the replica.

@@ -3,6 +3,7 @@
 import Election
 import JobHost
 import JobRules
+import JobTypes
 import Paxos
 
 // The lease page as the job's processes see it. They work out from the page when the job must end.

@@ -3,6 +3,7 @@
 import Election
 import JobHost
 import JobRules
+import JobTypes
 import Paxos
 
 // What electd-switch tells the daemon: whether the host is ready, over the socket, and the states of

@@ -2,6 +2,7 @@
 
 import Election
 import JobRules
+import JobTypes
 import Paxos
 
 // The requests that systemd takes, and its main loop. Each step of a unit takes a random time, so the

@@ -2,6 +2,7 @@
 
 import Election
 import JobRules
+import JobTypes
 import Paxos
 
 // What happens when the processes of a unit die, and whether systemd then restarts the unit.

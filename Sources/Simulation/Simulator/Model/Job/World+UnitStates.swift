@@ -2,6 +2,7 @@
 
 import Election
 import JobRules
+import JobTypes
 import Paxos
 
 // The states through which systemd takes a unit:

@@ -6,6 +6,9 @@
 import CSystemd
 package import ElectTypes
 import Glibc
+package import JobRules
+package import JobTypes
+import Systemd
 
 package struct BusError: Error, Equatable, Sendable, CustomStringConvertible {
     /// The request that failed, such as `StartUnit electd-leader.target`.
@@ -321,11 +324,4 @@ package enum UnitEvent: Equatable, Sendable {
         guard result >= 0 else { throw BusError(method, result) }
         return message
     }
-}
-
-/// Reads `CLOCK_MONOTONIC`, the clock of systemd's timestamps.
-package func monotonicMicroseconds() -> UInt64 {
-    var time = timespec()
-    unsafe clock_gettime(CLOCK_MONOTONIC, &time)
-    return UInt64(time.tv_sec) * 1_000_000 + UInt64(time.tv_nsec) / 1_000
 }

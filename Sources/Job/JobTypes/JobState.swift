@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+public import ElectTypes
+
 /// Whether the leader's job runs. The leader computes it, and repeats it in each heartbeat. It is a
 /// hint, and never a permission to act.
 public struct JobState: Hashable, Sendable {

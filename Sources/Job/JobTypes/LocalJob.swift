@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+package import ElectTypes
+
 /// What a host reports about its job. The job's rules compute it and pass it to the replica, which
 /// sends parts of it to the other hosts, and shows all of it to its policy.
 public struct LocalJob: Hashable, Sendable {

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
+
 /// Why a host is not ready. Programs tell the reasons apart by their `code`, and people read
 /// their `text`.
 public enum UnreadyReason: Hashable, Sendable {

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+package import ElectTypes
+
 /// A failure of the job or of its host that electd itself has found. Unlike a failing health check,
 /// it cannot be a false alarm.
 package enum JobFault: Hashable, Sendable {

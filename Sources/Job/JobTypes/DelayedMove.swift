@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+package import ElectTypes
+
 /// A move for `priority` or `lost unit` that is due, but which the leader puts off.
 package struct DelayedMove: Hashable, Sendable, Decodable {
     package enum Cause: String, Sendable, Decodable {

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+public import ElectTypes
+
 /// The section `[Ready]`: a host is ready while all its conditions hold.
 public struct ReadySettings: Hashable, Sendable {
     /// One health check, or one program that reports its own readiness.

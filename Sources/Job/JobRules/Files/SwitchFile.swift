@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
+
 /// The files of electd-switch, which only root can write; see electd-switch(8).
 package enum SwitchFile: String, Sendable {
     /// The gates: units of the leader, or of a follower, may start while the file exists.
@@ -35,4 +37,8 @@ package enum SwitchFile: String, Sendable {
     package func path(runtime: String) -> String {
         "\(Self.directory(runtime: runtime))/\(rawValue)"
     }
+}
+
+extension Instance {
+    package func path(of file: SwitchFile) -> String { file.path(runtime: runtimeDirectory) }
 }

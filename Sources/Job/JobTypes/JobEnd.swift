@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+package import ElectTypes
+
 /// When the job of a leader must end if the lease is not renewed. This is the only definition: it
 /// applies to units, to the command of `electctl run`, and to a virtual IP.
 ///
