@@ -8,11 +8,6 @@ import ArgumentParser
 //      run --as web echo -n hi    ──▶   run --as web -- echo -n hi
 //      lock db -q psql -h db1     ──▶   lock db -q -- psql -h db1
 
-/// A command that runs a command of the user.
-protocol WrapperCommand: ParsableCommand {
-    var command: [String] { get set }
-}
-
 extension Electctl {
     /// The options whose next argument is their value, and therefore not the name of a command.
     /// Asking the parser would slow every command down, so a test compares this list with it.

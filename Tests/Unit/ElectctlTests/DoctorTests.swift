@@ -454,17 +454,15 @@ struct DoctorTests {
 
     @Test("an active firewall manager is named only for the ports that it does not open")
     func firewallManagers() {
-        func closed(_ outputs: [String: String]) -> [Problem] {
+        func closed(_ outputs: [String: String]) -> [String] {
             ClosedPort.all(among: [7377, 7378], on: ["eth1"]) { outputs[$0.last ?? ""] }
+                .map { "\($0.message); \($0.remedy)" }
         }
-        func remark(_ manager: String, _ port: Int, _ command: String) -> Problem {
-            .remark(
-                .firewallPort,
-                "\(manager) is active, and may keep other hosts from reaching UDP port \(port)",
-                remedy: "to open it, run '\(command)'"
-            )
+        func remark(_ manager: String, _ port: Int, _ command: String) -> String {
+            "\(manager) is active, and may keep other hosts from reaching UDP port \(port); "
+                + "to open it, run '\(command)'"
         }
-        func remark(zone: String) -> Problem {
+        func remark(zone: String) -> String {
             let command = "firewall-cmd --zone=\(zone) --add-port=7377/udp"
             return remark("firewalld", 7377, "\(command) && \(command) --permanent")
         }

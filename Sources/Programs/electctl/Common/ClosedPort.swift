@@ -1,17 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Config
-import Control
 import Linux
 
-/// Finds the ports of electd that an active firewalld or ufw does not open. Both reject new
+/// A port of electd that an active firewalld or ufw does not open. Both reject new
 /// connections by default, so this is the most common reason why a host cannot join.
-enum ClosedPort {
+struct ClosedPort {
+    let port: UInt16
+    let manager: String
+    /// The command that opens the port.
+    let command: String
+
+    var message: String {
+        "\(manager) is active, and may keep other hosts from reaching UDP port \(port)"
+    }
+
+    var remedy: String { "to open it, run '\(command)'" }
+
     /// Asks the firewall managers. They answer only root, so the result is empty for other users.
     ///
     /// - Parameter addresses: where the other members reach this host.
     static func all(listeningOn endpoints: [Endpoint], reachedAt addresses: [Endpoint])
-        -> [Problem]
+        -> [ClosedPort]
     {
         let exposed = endpoints.filter { !$0.host.hasPrefix("127.") && $0.host != "::1" }
         guard !exposed.isEmpty, effectiveUser() == 0 else { return [] }
@@ -28,7 +38,7 @@ enum ClosedPort {
 
     /// - Parameter run: Returns the output of a command; nil if it fails.
     static func all(among ports: [UInt16], on interfaces: Set<String>, run: ([String]) -> String?)
-        -> [Problem]
+        -> [ClosedPort]
     {
         if run(["systemctl", "is-active", "firewalld.service"]) != nil {
             let zones = interfaces.compactMap {
@@ -41,9 +51,9 @@ enum ClosedPort {
                 }.map { port in
                     // firewalld opens a port only in one zone, which must be that of the interface.
                     let command = "firewall-cmd --zone=\(zone) --add-port=\(port)/udp"
-                    return finding(
-                        port,
-                        "firewalld",
+                    return ClosedPort(
+                        port: port,
+                        manager: "firewalld",
                         command: "\(command) && \(command) --permanent"
                     )
                 }
@@ -55,15 +65,6 @@ enum ClosedPort {
         let allowed = status.split(separator: "\n").map { $0.split(separator: " ") }
             .filter { $0.contains("ALLOW") && !$0.contains("OUT") }.joined()
         return ports.filter { !allowed.contains("\($0)/udp") && !allowed.contains("\($0)") }
-            .map { finding($0, "ufw", command: "ufw allow \($0)/udp") }
-    }
-
-    /// This is only a remark, because other rules may admit the members, for example by address.
-    private static func finding(_ port: UInt16, _ manager: String, command: String) -> Problem {
-        .remark(
-            .firewallPort,
-            "\(manager) is active, and may keep other hosts from reaching UDP port \(port)",
-            remedy: "to open it, run '\(command)'"
-        )
+            .map { ClosedPort(port: $0, manager: "ufw", command: "ufw allow \($0)/udp") }
     }
 }

@@ -250,3 +250,16 @@ struct TerminalColours {
         isOn ? "\u{1B}[\(code)m\(text)\u{1B}[0m" : text
     }
 }
+
+func counted(_ count: Int, _ noun: String) -> String {
+    switch count {
+    case 0: "no \(noun)"
+    case 1: "1 \(noun)"
+    default: "\(count) \(noun)s"
+    }
+}
+
+/// Formats a measured duration for a message, such as `1.5ms`.
+func roundedText(nanoseconds: UInt64) -> String {
+    TimeSpan(nanoseconds: Int64(clamping: nanoseconds)).roundedText
+}

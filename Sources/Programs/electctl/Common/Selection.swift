@@ -62,7 +62,7 @@ struct Selection {
         CommandStyle.current.isForService =
             HostProbe.hasSystemd && choices.allSatisfy(\.hasUsualPath)
         let inherited = Electd.socket
-        _ = Self.callerVariables
+        _ = Caller.variables
         Instance.current = instance
         let socket =
             isByName || Instance(owning: inherited) != instance ? instance.socket : inherited
@@ -77,12 +77,6 @@ struct Selection {
                 + "the name, or run \(command: "electctl join")"
         )
     }
-
-    /// The variables as the caller has set them. In a program that gets them, `ok-to-stop` covers the
-    /// whole host, and not only the cluster that an option has selected. They are read at the first
-    /// use, which `apply` makes before it changes them.
-    static let callerVariables: [(name: String, value: String?)] =
-        ["ELECTD_INSTANCE", "ELECTD_SOCKET"].map { ($0, ProcessEnvironment[$0]) }
 
     private mutating func readOptions(_ words: ArraySlice<String>) throws(Failure) {
         var rest = words

@@ -185,7 +185,10 @@ extension DoctorReport {
         let listen = setup?.listen.compactMap { try? Endpoint($0) } ?? configuration?.listen ?? []
         let stored = status.members.first { $0.name == status.selfName }?.addresses ?? []
         let own = (configuration?.addresses ?? []) + stored.compactMap { try? Endpoint($0) }
-        examination.findings += ClosedPort.all(listeningOn: listen, reachedAt: own)
+        // This is only a remark, because other rules may admit the members, for example by address.
+        for port in ClosedPort.all(listeningOn: listen, reachedAt: own) {
+            examination.findings.addRemark(.firewallPort, port.message, remedy: port.remedy)
+        }
         return examination
     }
 
@@ -384,12 +387,4 @@ struct DoctorReport: JSONWritable {
 extension Problem {
     /// The remedy, followed by the last resort.
     fileprivate var steps: String { lastResort.map { "\(remedy); \($0)" } ?? remedy }
-}
-
-func counted(_ count: Int, _ noun: String) -> String {
-    switch count {
-    case 0: "no \(noun)"
-    case 1: "1 \(noun)"
-    default: "\(count) \(noun)s"
-    }
 }

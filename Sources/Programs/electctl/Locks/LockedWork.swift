@@ -19,7 +19,7 @@ struct LockedWork {
         let inherited = reapChildren() ? descendants : nil
         try Children.adoptOrphans()
         var launch = Launch(bytes: command)
-        launch.variables = Selection.callerVariables
+        launch.variables = Caller.variables
         let status = try signals.runToEnd(launch.start)
         // A command that handles the signal can exit with any status. Even a mere request for
         // progress counts, because it interrupts the `wait` of a shell script.

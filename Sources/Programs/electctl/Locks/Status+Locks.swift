@@ -5,28 +5,7 @@ import ElectClient
 import ElectTypes
 import Linux
 
-// How commands read, change and describe the claims to locks.
-
-extension LocalDaemon {
-    /// Replaces or removes the claims with these keys, and returns when this host has the newest
-    /// decree. That also holds without any keys, and then costs no decree.
-    func changeClaims(
-        _ keys: [String],
-        to labels: [Labels.Pair] = [],
-        on host: String
-    ) throws(ClientError) {
-        var settings = MemberSettings()
-        settings.labels = Labels(labels)
-        settings.labelKeys = keys.isEmpty ? [LockLabel.prefix] : keys
-        try change(reportsDelay: false) { electd, timeout throws(ClientError) in
-            do throws(ClientError) {
-                _ = try electd.make(.setMember(name: host, settings), timeout: timeout)
-            } catch .answered(.refused) where electd.isRefusalTemporary {
-                throw .busyLeader
-            }
-        }
-    }
-}
+// How commands read and describe the claims to locks.
 
 extension Status {
     func claims(to name: String) -> [LockClaim] { locks.filter { $0.name == name } }
