@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ArgumentParser
+package import ArgumentParser
 import Control
 import ElectClient
 import ElectTypes
 import Linux
 
 /// `electctl add` approves a host before it joins.
-struct AddCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct AddCommand: ParsableCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "add",
         abstract: "Allow a host with this name to join.",
         discussion: """
@@ -29,7 +29,9 @@ struct AddCommand: ParsableCommand {
     var role: MemberRole = .voter
     @OptionGroup var options: ChangeOptions
 
-    func run() throws {
+    package init() {}
+
+    package func run() throws {
         try options.make(
             .addMember(name: name, role: role),
             done: "\(name) may join as \(role.rawValue)"
@@ -45,8 +47,8 @@ struct AddCommand: ParsableCommand {
 }
 
 /// `electctl remove` ends a membership from any other host, for example that of a dead one.
-struct RemoveCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct RemoveCommand: ParsableCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "remove",
         abstract: "Remove a member, or a host that was added and has not joined.",
         discussion: """
@@ -60,7 +62,9 @@ struct RemoveCommand: ParsableCommand {
     @OptionGroup var risk: ForceOptions
     @OptionGroup var options: ChangeOptions
 
-    func run() throws {
+    package init() {}
+
+    package func run() throws {
         try risk.confirm(riskOfRemoval(of: name, at: options.socket.path))
         try options.make(
             .removeMember(name: name),
@@ -71,8 +75,8 @@ struct RemoveCommand: ParsableCommand {
 }
 
 /// `electctl replace` moves a vote to another member, or readmits a reinstalled host.
-struct ReplaceCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct ReplaceCommand: ParsableCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "replace",
         abstract: "Replace one member by another, in a single step.",
         discussion:
@@ -89,7 +93,9 @@ struct ReplaceCommand: ParsableCommand {
     @OptionGroup var risk: ForceOptions
     @OptionGroup var options: ChangeOptions
 
-    func run() throws {
+    package init() {}
+
+    package func run() throws {
         // A reinstalled host inherits the locks of its former identity.
         try risk.confirm(
             by == name
@@ -105,8 +111,8 @@ struct ReplaceCommand: ParsableCommand {
 }
 
 /// `electctl drain` keeps the job away from a member, which continues to vote.
-struct DrainCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct DrainCommand: ParsableCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "drain",
         abstract: "Prevent a member from leading, for example before maintenance.",
         discussion: """
@@ -119,11 +125,13 @@ struct DrainCommand: ParsableCommand {
         help: "The name of the member. Default: this host.",
         completion: memberCompletion()
     )
-    var name: String?
+    package var name: String?
     @OptionGroup var risk: ForceOptions
     @OptionGroup var options: ChangeOptions
 
-    func run() throws {
+    package init() {}
+
+    package func run() throws {
         let member = name ?? "this host"
         try risk.confirm(
             "After this only one member may be able to lead. If it fails, no host can undrain "
@@ -164,8 +172,8 @@ struct DrainCommand: ParsableCommand {
 }
 
 /// `electctl undrain` undoes `drain`.
-struct UndrainCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct UndrainCommand: ParsableCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "undrain",
         abstract: "Allow a drained member to lead again."
     )
@@ -177,15 +185,17 @@ struct UndrainCommand: ParsableCommand {
     var name: String?
     @OptionGroup var options: ChangeOptions
 
-    func run() throws {
+    package init() {}
+
+    package func run() throws {
         let done = "\(name ?? "this host") may lead again"
         try options.make(.undrain(name: name), done: done)
     }
 }
 
 /// `electctl pause` suspends failover, so that planned work on the network moves nothing.
-struct PauseCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct PauseCommand: ParsableCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "pause",
         abstract: "Turn automatic failover off for a while.",
         discussion: """
@@ -204,7 +214,9 @@ struct PauseCommand: ParsableCommand {
     @Argument(help: "The same as --for.", transform: timeSpan) var time: TimeSpan?
     @OptionGroup var options: ChangeOptions
 
-    func run() throws {
+    package init() {}
+
+    package func run() throws {
         guard duration == nil || time == nil, let duration = duration ?? time else {
             throw Failure(
                 .usage,
@@ -218,8 +230,8 @@ struct PauseCommand: ParsableCommand {
 }
 
 /// `electctl resume` ends a pause early.
-struct ResumeCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct ResumeCommand: ParsableCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "resume",
         abstract: "End a pause.",
         discussion: """
@@ -229,7 +241,9 @@ struct ResumeCommand: ParsableCommand {
 
     @OptionGroup var options: ChangeOptions
 
-    func run() throws {
+    package init() {}
+
+    package func run() throws {
         try options.make(.resume, done: "the pause is over")
     }
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ArgumentParser
+package import ArgumentParser
 import Config
 import Control
 import ElectClient
@@ -8,8 +8,8 @@ import ElectTypes
 import JobTypes
 
 /// `electctl set` parses `key=value` arguments into a change of the settings or of one member.
-struct SetCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct SetCommand: ParsableCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "set",
         abstract: "Change a member, or the settings of the cluster.",
         usage: """
@@ -39,11 +39,13 @@ struct SetCommand: ParsableCommand {
         ),
         completion: memberCompletion(or: MemberSettings.keys + settingNames)
     )
-    var assignments: [String]
+    package var assignments: [String]
     @OptionGroup var risk: ForceOptions
     @OptionGroup var options: ChangeOptions
 
-    func run() throws {
+    package init() {}
+
+    package func run() throws {
         var change = try change()
         if case .setMember(let name, _) = change {
             try risk.confirm(riskOfVoters("Changing \(name)"))

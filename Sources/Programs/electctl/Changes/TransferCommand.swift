@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ArgumentParser
+package import ArgumentParser
 import Control
 import ElectClient
 import Linux
 
 /// `electctl transfer` asks the leader for a planned hand-over.
-struct TransferCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct TransferCommand: ParsableCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "transfer",
         abstract: "Hand leadership to another host.",
         discussion: """
@@ -36,12 +36,14 @@ struct TransferCommand: ParsableCommand {
     @Flag(name: .shortAndLong, help: "Print only errors and --json.") var quiet = false
     @Flag(help: "Print the reply as JSON.") var json = false
 
-    mutating func validate() throws {
+    package init() {}
+
+    package mutating func validate() throws {
         if to != nil, name != nil { throw ValidationError("name the next leader only once") }
         to = to ?? name.take()
     }
 
-    func run() throws {
+    package func run() throws {
         let trial = verify ? try VerifiedTransfer(to: to, timeoutOption, socket) : nil
         let daemon = timeoutOption.daemon(at: socket.path)
         let (reply, lostUnits) = try transfer(daemon)

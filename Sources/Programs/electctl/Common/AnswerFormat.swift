@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Control
+package import Control
 import ElectClient
 import ElectTypes
 import Linux
 import SystemPackage
 
 /// What a query for the leader prints in any case, even if it fails.
-enum AnswerFormat {
+package enum AnswerFormat {
     case nothing, role, json
 
     /// Prints the answer, and returns its role, which may have expired on the way here.
-    func print(_ answer: LeaderReply) -> Role {
+    package func print(_ answer: LeaderReply) -> Role {
         // The write can block, so it comes before the check.
         if self == .json { standardOutput(answer.json) }
         let role = answer.role(at: UInt64(.now()))
@@ -20,7 +20,7 @@ enum AnswerFormat {
     }
 
     /// Ignores a failed write, which must not replace the error and the exit status that follow.
-    func printUnsure() {
+    package func printUnsure() {
         guard self != .nothing else { return }
         let line: [UInt8] =
             self == .json ? LeaderReply.unsure.json : Array(Role.unsure.rawValue.utf8)
@@ -33,7 +33,7 @@ extension LeaderReply {
 }
 
 /// - Parameter format: how to print `unsure` if the daemon gives no answer.
-func askForLeader(
+package func askForLeader(
     _ daemon: LocalDaemon,
     orPrint format: AnswerFormat = .nothing
 ) throws(Failure) -> LeaderReply {

@@ -1,26 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Config
+package import Config
 import Linux
 
 /// A port of electd that an active firewalld or ufw does not open. Both reject new
 /// connections by default, so this is the most common reason why a host cannot join.
-struct ClosedPort {
+package struct ClosedPort {
     let port: UInt16
     let manager: String
     /// The command that opens the port.
     let command: String
 
-    var message: String {
+    package var message: String {
         "\(manager) is active, and may keep other hosts from reaching UDP port \(port)"
     }
 
-    var remedy: String { "to open it, run '\(command)'" }
+    package var remedy: String { "to open it, run '\(command)'" }
 
     /// Asks the firewall managers. They answer only root, so the result is empty for other users.
     ///
     /// - Parameter addresses: where the other members reach this host.
-    static func all(listeningOn endpoints: [Endpoint], reachedAt addresses: [Endpoint])
+    package static func all(listeningOn endpoints: [Endpoint], reachedAt addresses: [Endpoint])
         -> [ClosedPort]
     {
         let exposed = endpoints.filter { !$0.host.hasPrefix("127.") && $0.host != "::1" }

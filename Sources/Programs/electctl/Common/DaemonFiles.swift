@@ -4,7 +4,7 @@
 // command that uses one while the other is named must check that both belong to the same daemon.
 
 import Config
-import Control
+package import Control
 import ElectClient
 import ElectTypes
 import Linux
@@ -12,7 +12,7 @@ import Linux
 extension Configuration {
     /// The socket of the daemon that reads this file. A valid `Runtime=` is enough, because the
     /// daemon may be running while another line has a mistake.
-    static func socket(configuredIn file: String) throws(Failure) -> String {
+    package static func socket(configuredIn file: String) throws(Failure) -> String {
         do { return try Configuration(readingFrom: file).socket } catch {
             guard let directory = error.runtimeDirectory else { throw Failure(error) }
             return RuntimeFile.socket.path(in: directory)
@@ -21,7 +21,7 @@ extension Configuration {
 
     /// Whether there is evidence that the socket belongs to another daemon. A different path is not
     /// enough, because `electd --runtime-dir` or a mount may have moved the socket.
-    func isForeign(socket other: String) -> Bool {
+    package func isForeign(socket other: String) -> Bool {
         if Self.isSameFile(other, socket) { return false }
         let directory = other.lastIndex(of: "/").map { String(other[...$0]) } ?? "./"
         if Self.isSameFile(directory, runtimeDirectory) { return false }

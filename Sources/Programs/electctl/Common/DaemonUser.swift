@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Control
+package import Control
 import Linux
-import SystemPackage
+package import SystemPackage
 
 /// The unprivileged user that the daemon runs as. When electctl runs as root, it must not trust
 /// paths that this user could have manipulated.
-struct DaemonUser {
+package struct DaemonUser {
     private let user: UInt32
     private let group: UInt32
 
     /// Takes the owner of the socket's directory. Returns nil unless root talks to another user.
-    init?(socket: String) {
+    package init?(socket: String) {
         let directory = FilePath(socket).removingLastComponent().appending(".").string
         guard effectiveUser() == 0, let found = try? FileSystem.status(of: directory),
             found.userID.rawValue != 0
@@ -22,15 +22,15 @@ struct DaemonUser {
         group = found.groupID.rawValue
     }
 
-    func owns(directory: String) -> Bool {
+    package func owns(directory: String) -> Bool {
         DaemonUser(socket: directory + "/electd.sock")?.user == user
     }
 
     /// Whether systemd runs the unit as this user.
-    func runs(_ unit: String) -> Bool { HostProbe.property("UID", of: unit) == ["\(user)"] }
+    package func runs(_ unit: String) -> Bool { HostProbe.property("UID", of: unit) == ["\(user)"] }
 
     /// Whether this user can change the file or directory at this path, or redirect the path.
-    func controls(_ path: FilePath) -> Bool {
+    package func controls(_ path: FilePath) -> Bool {
         guard let found = try? FileSystem.status(of: path.string) else { return true }
         let writable: FilePermissions =
             found.groupID.rawValue == group ? [.groupWrite, .otherWrite] : .otherWrite
@@ -42,7 +42,7 @@ struct DaemonUser {
     /// along the way.
     ///
     /// - Parameter links: how many more links to follow; see path_resolution(7).
-    func controls(pathTo path: FilePath, links: Int = 40) -> Bool {
+    package func controls(pathTo path: FilePath, links: Int = 40) -> Bool {
         if path.lastComponent == nil { return path.isEmpty }
         let directory = path.removingLastComponent()
         if links < 0 || controls(directory) { return true }
@@ -51,7 +51,7 @@ struct DaemonUser {
     }
 
     /// Acts as this user for the rest of this process.
-    func become() throws(Failure) {
+    package func become() throws(Failure) {
         do { try CurrentProcess.setEffective(user: user, group: group) } catch {
             throw Failure(
                 .failure,

@@ -4,20 +4,20 @@ import Config
 import Linux
 
 /// Finds out facts about this host from its files and from programs such as systemctl(1).
-enum HostProbe {
+package enum HostProbe {
     /// Whether systemd manages this host, as in sd_booted(3).
-    static var hasSystemd: Bool { FileSystem.exists("/run/systemd/system") }
+    package static var hasSystemd: Bool { FileSystem.exists("/run/systemd/system") }
 
-    static func file(_ path: String) -> String? {
+    package static func file(_ path: String) -> String? {
         guard let bytes = try? File.contents(path, limit: 1 << 16) else { return nil }
         let text = String(decoding: bytes, as: UTF8.self)
         return text.hasSuffix("\n") ? String(text.dropLast()) : text
     }
 
     /// Runs a program and returns its output; nil if it fails or takes more than five seconds.
-    static func program(_ words: String...) -> String? { program(words) }
+    package static func program(_ words: String...) -> String? { program(words) }
 
-    static func program(_ words: [String]) -> String? {
+    package static func program(_ words: [String]) -> String? {
         // An ordinary user's PATH may lack the sbin directories.
         let script = "PATH=$PATH:/usr/sbin:/sbin exec timeout 5 \"$@\""
         var launch = Launch(["sh", "-c", script, "sh"] + words)
@@ -26,17 +26,17 @@ enum HostProbe {
     }
 
     /// The words of a unit's property; nil if systemctl(1) fails.
-    static func property(_ name: String, of unit: String) -> [String]? {
+    package static func property(_ name: String, of unit: String) -> [String]? {
         program("systemctl", "show", "-P", name, "--", unit).map { unquotedWords(in: $0[...]) }
     }
 
-    static func mainProcess(of unit: String) -> Int32? {
+    package static func mainProcess(of unit: String) -> Int32? {
         property("MainPID", of: unit)?.first.flatMap { Int32($0) }.flatMap { $0 > 0 ? $0 : nil }
     }
 
     /// Looks up a user ID with getent(1). electctl is linked statically, so the NSS modules that
     /// getpwnam(3) loads would crash it.
-    static func user(named name: String) -> UInt32? {
+    package static func user(named name: String) -> UInt32? {
         let fields = program("getent", "passwd", name)?.split(
             separator: ":",
             omittingEmptySubsequences: false
@@ -45,7 +45,7 @@ enum HostProbe {
     }
 
     /// Finds `Key=value`, as systemctl prints it.
-    static func value(_ key: String, in text: String) -> String? {
+    package static func value(_ key: String, in text: String) -> String? {
         let line = text.split(separator: "\n").first { $0.hasPrefix("\(key)=") }
         return line.map { String($0.dropFirst(key.count + 1)) }
     }

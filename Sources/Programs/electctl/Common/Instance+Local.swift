@@ -2,11 +2,11 @@
 
 import Config
 import Control
-import ElectTypes
+package import ElectTypes
 import Linux
 
 extension Instance {
-    var isUnknown: Bool {
+    package var isUnknown: Bool {
         name != nil && !FileSystem.exists(configurationDirectory)
             && !FileSystem.exists(runtimeDirectory)
     }
@@ -25,7 +25,7 @@ extension Instance {
     }
 
     /// The clusters that this host is in, whether or not their daemons run.
-    static var local: [Instance] {
+    package static var local: [Instance] {
         let names = (try? FileSystem.entries(of: "/etc")) ?? []
         return Set(names.map { Instance(owning: "/etc/\($0)/electd.conf") }).sorted().filter {
             if $0.isCopy { return false }
@@ -38,13 +38,15 @@ extension Instance {
 
     /// Makes electctl print `namedUnits`, so that the installers need no rule of their own. It is not
     /// in the manual, and only the scripts of the same release may use it.
-    static let unitsOption = "--instance-units"
+    package static let unitsOption = "--instance-units"
 
     /// The daemon's unit for each named instance that this host is in.
-    static var namedUnits: [String] { local.filter { $0 != .default }.map { $0.unit(.daemon) } }
+    package static var namedUnits: [String] {
+        local.filter { $0 != .default }.map { $0.unit(.daemon) }
+    }
 
     /// Says that this host is not in the current cluster, without denying its other clusters.
-    static var absence: String {
+    package static var absence: String {
         let others = local.filter { $0 != current }.map(\.description)
         if others.isEmpty { return "this host is in no cluster" }
         let cluster = current.name.map { "the cluster \($0)" } ?? "the default cluster"
@@ -52,14 +54,14 @@ extension Instance {
     }
 
     /// What to do about that `absence`.
-    static var absenceRemedy: String {
+    package static var absenceRemedy: String {
         local.contains { $0 != current }
             ? "select one with --instance"
             : "run \(command: "electctl create") or \(command: "electctl join")"
     }
 
     /// The instances for which units are enabled, although this host is not in their cluster.
-    static var missing: [Instance] {
+    package static var missing: [Instance] {
         let prefix = "\(Instance.default.jobMarkerFile)@"
         let marks = (try? FileSystem.entries(of: "/run/systemd/generator")) ?? []
         let wanted = marks.filter { $0.hasPrefix(prefix) }.map {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Control
-import ElectClient
+package import Control
+package import ElectClient
 
 /// Opens the lease page for a command that must know when the lease ends, and explains a failure.
-func openLeasePage(beside socket: String) throws(Failure) -> LeasePageReader {
+package func openLeasePage(beside socket: String) throws(Failure) -> LeasePageReader {
     let page: LeasePageReader
     do { page = try LeasePageReader(beside: socket) } catch {
         throw Failure(

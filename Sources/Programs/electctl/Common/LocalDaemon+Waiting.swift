@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Control
-import ElectClient
-import ElectTypes
+package import Control
+package import ElectClient
+package import ElectTypes
 import Linux
 import SystemPackage
 
 /// After this time a command reports what it waits for: a name may be mistyped, or electd may be
 /// stopped.
-let progressDelay = TimeSpan.seconds(3)
+package let progressDelay = TimeSpan.seconds(3)
 
 /// The result of one attempt during a wait.
-enum Progress<Value> {
+package enum Progress<Value> {
     case done(Value)
     /// Why the wait goes on. The advice is given only if it times out.
     case waiting(String, advice: String? = nil)
@@ -19,23 +19,35 @@ enum Progress<Value> {
 
 extension LocalDaemon {
     /// What a command waits for, and what else may end the wait.
-    struct Wait {
+    package struct Wait {
         /// Completes "waiting …", as in "until the job runs".
         let goal: String
         /// When to tell the user why the command waits; nil for never.
-        var noticeAfter: TimeSpan? = progressDelay
+        package var noticeAfter: TimeSpan?
         /// Whether to tell the user again when that reason changes.
-        var reportsChanges = false
+        let reportsChanges: Bool
         /// Set this if electctl intercepts the signals that would otherwise end the wait.
-        var signals: SignalForwarder?
+        let signals: SignalForwarder?
         /// The errors that waiting may cure. By default, electd may be absent, hang or restart.
-        var outlasts: (ClientError) -> Bool = { $0.exitCode == .unreachable }
+        package var outlasts: (ClientError) -> Bool = { $0.exitCode == .unreachable }
+
+        package init(
+            goal: String,
+            noticeAfter: TimeSpan? = progressDelay,
+            reportsChanges: Bool = false,
+            signals: SignalForwarder? = nil
+        ) {
+            self.goal = goal
+            self.noticeAfter = noticeAfter
+            self.reportsChanges = reportsChanges
+            self.signals = signals
+        }
     }
 
     private static let retryInterval = TimeSpan.milliseconds(250)
 
     /// Waits until `judge` accepts the status, which it gets at once and after each change.
-    func wait<Value>(
+    package func wait<Value>(
         _ wait: Wait,
         judge: (Status) throws -> Progress<Value>
     ) throws(Failure) -> Value {
@@ -54,7 +66,7 @@ extension LocalDaemon {
     }
 
     /// Waits for something that no event announces, such as a file or the result of a probe.
-    func poll<Value>(
+    package func poll<Value>(
         _ wait: Wait,
         every interval: TimeSpan = retryInterval,
         attempt: () throws -> Progress<Value>
@@ -108,7 +120,7 @@ extension LocalDaemon {
     /// Tells the user why a call in which electd itself waits has not returned yet.
     ///
     /// - Parameter leader: The host that the command wants to see as the leader.
-    func reportWait(for goal: String, leader: WaitLeader.Wanted = .anyone) {
+    package func reportWait(for goal: String, leader: WaitLeader.Wanted = .anyone) {
         let reason: String
         do { reason = try briefly.status().reasonToWait(for: leader, at: .now()) } catch {
             reason = error.explanation

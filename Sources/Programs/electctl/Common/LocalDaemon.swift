@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Control
-import ElectClient
-import ElectTypes
+package import Control
+package import ElectClient
+package import ElectTypes
 import Linux
 
 /// How electctl calls the electd of this host, so that all commands treat an absent, hung or
 /// restarting daemon alike. Each call opens a new connection, so the value outlives a restart.
-struct LocalDaemon {
-    var socket: String
+package struct LocalDaemon {
+    package var socket: String
     /// The `--timeout` of the command; nil for no limit.
-    let timeout: TimeSpan?
+    package let timeout: TimeSpan?
     /// When that timeout ends, counted from the creation of this value.
-    let deadline: Instant
+    package let deadline: Instant
     /// How long the reply to a change may take beyond the timeout.
-    var replyGrace: TimeSpan = replyTime.upperBound
+    package var replyGrace: TimeSpan = replyTime.upperBound
     /// When a query with `--timeout` must have all its replies. This replaces `replyTime`.
     var queryDeadline: Instant?
 
@@ -25,17 +25,19 @@ struct LocalDaemon {
     private static let probeTime = TimeSpan.seconds(2)
 
     /// - Parameter timeout: nil and zero both mean no limit.
-    init(at socket: String, timeout: TimeSpan? = nil) {
+    package init(at socket: String, timeout: TimeSpan? = nil) {
         self.socket = socket
         self.timeout = timeout == .zero ? nil : timeout
         deadline = self.timeout.map { .now() + $0 } ?? .never
     }
 
     /// The same daemon, with a timeout that begins now.
-    func within(_ timeout: TimeSpan?) -> LocalDaemon { LocalDaemon(at: socket, timeout: timeout) }
+    package func within(_ timeout: TimeSpan?) -> LocalDaemon {
+        LocalDaemon(at: socket, timeout: timeout)
+    }
 
     /// For a caller that can do without the reply, and must not hang together with the daemon.
-    var briefly: LocalDaemon {
+    package var briefly: LocalDaemon {
         var daemon = within(Self.replyTime.lowerBound)
         daemon.queryDeadline = queryDeadline.map { min($0, daemon.deadline) }
         return daemon
@@ -51,7 +53,7 @@ struct LocalDaemon {
     ///
     /// - Parameter derive: makes the reply from the public files, for a user who may not use the
     ///   socket. With nil, that user is refused.
-    func read<Reply>(
+    package func read<Reply>(
         _ call: (inout Electd) throws(ClientError) -> Reply,
         orFromFiles derive: ((Status) -> Reply)? = nil
     ) throws(ClientError) -> Reply {
@@ -68,7 +70,7 @@ struct LocalDaemon {
         }
     }
 
-    func status(orFromFiles: Bool = true) throws(ClientError) -> Status {
+    package func status(orFromFiles: Bool = true) throws(ClientError) -> Status {
         try read(
             { electd throws(ClientError) in try electd.status() },
             orFromFiles: orFromFiles ? { $0 } : nil
@@ -77,7 +79,7 @@ struct LocalDaemon {
 
     /// Has electd probe all members. That may outlast a short timeout, so a daemon must then first
     /// show that it does not hang.
-    func measure() throws(ClientError) -> MeasureReply {
+    package func measure() throws(ClientError) -> MeasureReply {
         let needed = Self.probeTime + Self.replyTime.lowerBound
         if timeForReply < needed { _ = try status(orFromFiles: false) }
         return try within(max(timeForReply, needed)).read { electd throws(ClientError) in
@@ -89,7 +91,7 @@ struct LocalDaemon {
     /// then the usual time to reply, because only its reply says whether the change was made.
     ///
     /// - Parameter reportsDelay: whether to tell the user why the change takes long.
-    func change<Reply>(
+    package func change<Reply>(
         reportsDelay: Bool = true,
         _ call: (inout Electd, _ timeout: Duration?) throws(ClientError) -> Reply
     ) throws(ClientError) -> Reply {
@@ -102,7 +104,7 @@ struct LocalDaemon {
     }
 
     @discardableResult
-    func make(
+    package func make(
         _ wanted: Change,
         force: Bool = false,
         reportsDelay: Bool = true
@@ -112,13 +114,13 @@ struct LocalDaemon {
         }
     }
 
-    func transfer(to successor: String?) throws(ClientError) -> TransferReply {
+    package func transfer(to successor: String?) throws(ClientError) -> TransferReply {
         try change { electd, timeout throws(ClientError) in
             try electd.transfer(to: successor, timeout: timeout)
         }
     }
 
-    func follow(bridgingRestarts: Bool = true) throws(Failure) -> StatusFollower {
+    package func follow(bridgingRestarts: Bool = true) throws(Failure) -> StatusFollower {
         do { return try StatusFollower(socket: socket, bridgesRestarts: bridgingRestarts) } catch {
             throw Failure(error)
         }

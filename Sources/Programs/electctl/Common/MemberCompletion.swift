@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ArgumentParser
+package import ArgumentParser
 import Control
 import ElectClient
 
 /// Completes the name of a member, or one of these keys.
-func memberCompletion(or keys: [String] = []) -> CompletionKind {
+package func memberCompletion(or keys: [String] = []) -> CompletionKind {
     .custom { words, _, _ in memberNames(words) + keys.map { "\($0)=" } }
 }
 

@@ -1,46 +1,46 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Config
-import Control
-import ElectClient
+package import Control
+package import ElectClient
 import ElectTypes
 import Glibc
 import Linux
-import Synchronization
+package import Synchronization
 import SystemPackage
 
 /// What the command line implies for all messages. `Selection` sets it before the command runs.
-struct OutputStyle {
-    var isQuiet = false
+package struct OutputStyle {
+    package var isQuiet = false
 
-    static let current = Mutex(OutputStyle())
+    package static let current = Mutex(OutputStyle())
 }
 
 // Prints a line in a single write. A reader that closes the pipe early, as in `electctl status |
 // grep -q db1`, then cannot change the exit status.
 
-func standardOutput(_ line: String) {
+package func standardOutput(_ line: String) {
     standardOutput(Array(line.utf8))
 }
 
-func standardOutput(_ bytes: [UInt8]) {
+package func standardOutput(_ bytes: [UInt8]) {
     writeLine(bytes, to: .standardOutput)
 }
 
-func standardOutput(lines: [String]) {
+package func standardOutput(lines: [String]) {
     if !lines.isEmpty { standardOutput(lines.joined(separator: "\n")) }
 }
 
 /// Prints lines, wrapped to the width of the terminal. Output to a file or pipe is not wrapped, so
 /// that grep finds a value on the same line as its label.
-func standardOutput(page lines: [String]) {
+package func standardOutput(page lines: [String]) {
     let width = FileDescriptor.standardOutput.terminalWidth
     standardOutput(lines: lines.flatMap { line in width.map { folded(line, width: $0) } ?? [line] })
 }
 
 /// Prints a line that contains the cluster key. A file that the shell has created for it is usually
 /// readable by all users, so that is changed first.
-func standardOutput(secret bytes: [UInt8]) {
+package func standardOutput(secret bytes: [UInt8]) {
     do { try FileDescriptor.standardOutput.makePrivate() } catch {
         standardError(
             "electctl: warning: cannot give the output file mode 0600 (\(error.errno)); it contains "
@@ -50,34 +50,34 @@ func standardOutput(secret bytes: [UInt8]) {
     standardOutput(bytes)
 }
 
-func standardOutput(secret line: String) { standardOutput(secret: Array(line.utf8)) }
+package func standardOutput(secret line: String) { standardOutput(secret: Array(line.utf8)) }
 
-func standardError(_ line: String) {
+package func standardError(_ line: String) {
     writeLine(Array(line.utf8), to: .standardError)
 }
 
 /// Tells the user about progress or a next step, unless the command has `--quiet`.
-func notice(_ text: String) {
+package func notice(_ text: String) {
     if !OutputStyle.current.withLock({ $0.isQuiet }) { standardError("electctl: \(text)") }
 }
 
 /// Whether a person, and not a script, reads standard output.
-var isOutputTerminal: Bool { FileDescriptor.standardOutput.isTerminal }
+package var isOutputTerminal: Bool { FileDescriptor.standardOutput.isTerminal }
 
 /// The width of the terminal on standard output; nil if a script may read the output.
-var terminalWidth: Int? {
+package var terminalWidth: Int? {
     isOutputTerminal ? FileDescriptor.standardOutput.terminalWidth ?? 80 : nil
 }
 
 /// Whether to colour the output: only on a terminal, and not with NO_COLOR (no-color.org).
-func wantsColour() -> Bool {
+package func wantsColour() -> Bool {
     let isRefused = ProcessEnvironment["NO_COLOR"]?.isEmpty == false
     return isOutputTerminal && !isRefused && ProcessEnvironment["TERM"] != "dumb"
 }
 
 /// Dies of SIGPIPE if the reader of standard output has exited, as after `| head -n 1`, without
 /// waiting for the next write to fail.
-func endIfOutputIsClosed() {
+package func endIfOutputIsClosed() {
     guard FileDescriptor.standardOutput.isBrokenPipe else { return }
     // Restore the default action, because a parent such as systemd may have set SIGPIPE to ignored.
     Signals.raiseWithDefaultAction(SIGPIPE)
@@ -86,7 +86,7 @@ func endIfOutputIsClosed() {
 /// Prints lines whenever the status may have changed, until the reader of standard output exits.
 ///
 /// - Parameter lines: gets the status, or nil while there is no daemon.
-func printLines(
+package func printLines(
     from follower: consuming StatusFollower,
     _ lines: (Status?) -> [String]
 ) throws(Failure) {
@@ -200,7 +200,12 @@ private func visible(_ text: String) -> String {
 ///
 /// - Parameter dispensable: the columns that a terminal of this `width` does without, in this order,
 ///   if they are empty or the table is too wide. A script always gets all columns.
-func table(_ rows: [[String]], isNumber: Set<Int>, dispensable: [Int] = [], width: Int? = nil)
+package func table(
+    _ rows: [[String]],
+    isNumber: Set<Int>,
+    dispensable: [Int] = [],
+    width: Int? = nil
+)
     -> [String]
 {
     let rows = rows.map { $0.map(\.printable) }
@@ -225,20 +230,22 @@ func table(_ rows: [[String]], isNumber: Set<Int>, dispensable: [Int] = [], widt
 }
 
 /// Colours text for a terminal, or leaves it plain for a pipe.
-struct TerminalColours {
-    var isOn: Bool
+package struct TerminalColours {
+    let isOn: Bool
 
-    func good(_ text: String) -> String { code("32", text) }
-    func bad(_ text: String) -> String { code("31", text) }
-    func head(_ text: String) -> String { code("1", text) }
+    package init(isOn: Bool) { self.isOn = isOn }
+
+    package func good(_ text: String) -> String { code("32", text) }
+    package func bad(_ text: String) -> String { code("31", text) }
+    package func head(_ text: String) -> String { code("1", text) }
 
     /// A table whose first row is its heading.
-    func headedTable(_ rows: [[String]], isNumber: Set<Int>) -> [String] {
+    package func headedTable(_ rows: [[String]], isNumber: Set<Int>) -> [String] {
         let lines = table(rows, isNumber: isNumber)
         return [head(lines[0])] + lines.dropFirst()
     }
 
-    func headline(of diagnosis: Diagnosis) -> String {
+    package func headline(of diagnosis: Diagnosis) -> String {
         switch diagnosis.severity {
         case .ok: good(diagnosis.text.printable)
         case .warning: code("33", diagnosis.text.printable)
@@ -251,7 +258,7 @@ struct TerminalColours {
     }
 }
 
-func counted(_ count: Int, _ noun: String) -> String {
+package func counted(_ count: Int, _ noun: String) -> String {
     switch count {
     case 0: "no \(noun)"
     case 1: "1 \(noun)"
@@ -260,6 +267,6 @@ func counted(_ count: Int, _ noun: String) -> String {
 }
 
 /// Formats a measured duration for a message, such as `1.5ms`.
-func roundedText(nanoseconds: UInt64) -> String {
+package func roundedText(nanoseconds: UInt64) -> String {
     TimeSpan(nanoseconds: Int64(clamping: nanoseconds)).roundedText
 }

@@ -4,7 +4,7 @@ import ElectTypes
 
 extension Setting {
     /// Nil for a setting that is not listed for people, because no other value has an effect.
-    var purpose: String? {
+    package var purpose: String? {
         switch self {
         case .lease: "About the time of a failover; usually 2s. Raise it if hosts stall."
         case .heartbeat: "How often the lease is renewed; at most a third of the lease."

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
+package import ElectTypes
 import Glibc
-import Linux
-import SystemPackage
+package import Linux
+package import SystemPackage
 
 /// Intercepts signals for `run`, `lock` and `sandbox`, and passes each one to the user's command
 /// exactly once, as if electctl were not in between. It also lets electctl clean up before a signal
 /// ends it.
-final class SignalForwarder {
-    typealias Signal = (signal: Int32, isFromKernel: Bool)
+package final class SignalForwarder {
+    package typealias Signal = (signal: Int32, isFromKernel: Bool)
 
     private let source: SignalSource
     /// The signals that never count as a request to end.
@@ -18,9 +18,9 @@ final class SignalForwarder {
     private var firstInterruption: Int32?
     /// The signals that may have cut the command of `runToEnd` short: the requests to end, and all
     /// that electctl has sent, except for a resized window and `fg`.
-    private(set) var disturbances: Set<Int32> = []
+    package private(set) var disturbances: Set<Int32> = []
     /// Whether the command of `runToEnd` has died of a signal, whoever has sent it.
-    private(set) var wasCommandKilled = false
+    package private(set) var wasCommandKilled = false
 
     /// Job control signals such as SIGTSTP are not forwarded, because the shell expects them to stop
     /// electctl itself. The numbers from 34 on are the real-time signals.
@@ -31,7 +31,7 @@ final class SignalForwarder {
         ] + Array(34...64)
 
     /// - Parameter survived: signals that are forwarded, but do not interrupt electctl.
-    init(surviving survived: [Int32] = []) throws(SystemError) {
+    package init(surviving survived: [Int32] = []) throws(SystemError) {
         // An inherited "ignore" would discard the command's exit status.
         Signals.restoreDefault(SIGCHLD)
         harmless = [SIGCHLD, SIGCONT, SIGURG, SIGWINCH] + survived
@@ -39,20 +39,22 @@ final class SignalForwarder {
     }
 
     /// Readable when a signal has arrived, or a child has ended.
-    var descriptor: FileDescriptor { source.descriptor }
+    package var descriptor: FileDescriptor { source.descriptor }
 
-    func next() throws(SystemError) -> Signal? { try source.nextWithSender() }
+    package func next() throws(SystemError) -> Signal? { try source.nextWithSender() }
 
     /// Sleeps until a signal arrives or the time has passed.
-    func sleep(for span: TimeSpan? = nil) { waitForInput(at: [descriptor.rawValue], timeout: span) }
+    package func sleep(for span: TimeSpan? = nil) {
+        waitForInput(at: [descriptor.rawValue], timeout: span)
+    }
 
     /// Whether this signal would have ended electctl if it had not been intercepted.
-    func interrupts(_ signal: Int32) -> Bool {
+    package func interrupts(_ signal: Int32) -> Bool {
         !harmless.contains(signal) && !Signals.isIgnored(signal)
     }
 
     /// The first request to end that has arrived while no command ran.
-    var interruption: Int32? {
+    package var interruption: Int32? {
         while let signal = try? source.next() {
             if firstInterruption == nil, interrupts(signal) { firstInterruption = signal }
         }
@@ -62,23 +64,23 @@ final class SignalForwarder {
     // MARK: While the command runs
 
     /// Call this if the command is in electctl's process group, whose signals it gets by itself.
-    func watchGroup() {
+    package func watchGroup() {
         if group == nil { group = GroupSignals() }
     }
 
-    func stopWatchingGroup() {
+    package func stopWatchingGroup() {
         group?.close()
         group = nil
     }
 
     /// Call this for each child that was reaped while the group is watched.
-    func recordEnd(of process: Int32) { group?.recordEnd(of: process) }
+    package func recordEnd(of process: Int32) { group?.recordEnd(of: process) }
 
     /// Sends the signal to the command, unless the command has received it already.
     ///
     /// - Returns: whether it was sent.
     @discardableResult
-    func forward(_ received: Signal, to process: Int32) -> Bool {
+    package func forward(_ received: Signal, to process: Int32) -> Bool {
         guard received.signal != SIGCHLD else { return false }
         // The terminal sends the signal for a key such as Ctrl-C to the whole group.
         let isKey = received.isFromKernel && [SIGINT, SIGQUIT, SIGWINCH].contains(received.signal)
@@ -91,7 +93,7 @@ final class SignalForwarder {
     /// Forwards signals to the process that `start` creates, and returns its exit status. Other
     /// children that end meanwhile are reaped. Signals that the caller ignores, as nohup(1) does,
     /// are dropped.
-    func runToEnd(_ start: () throws(SystemError) -> Int32) throws(SystemError) -> Int32 {
+    package func runToEnd(_ start: () throws(SystemError) -> Int32) throws(SystemError) -> Int32 {
         watchGroup()
         defer { stopWatchingGroup() }
         let process = try start()
@@ -121,7 +123,7 @@ final class SignalForwarder {
 
     /// Whether the command has died of a SIGINT that electctl got too. Then electctl must die of it
     /// as well; see `die(of:)`.
-    func wasEndedByControlC(status: Int32) -> Bool {
+    package func wasEndedByControlC(status: Int32) -> Bool {
         status == 128 + SIGINT && disturbances.contains(SIGINT)
     }
 }

@@ -7,7 +7,7 @@ import Linux
 extension UnitReport {
     /// Reads the report of electd-switch. It is empty if electd-switch does not run, because the
     /// file may then be outdated.
-    init(runtime: String) {
+    package init(runtime: String) {
         let switchPID = HostProbe.file(SwitchFile.pid.path(runtime: runtime)).flatMap {
             SwitchProcess(text: $0).id
         }
@@ -16,7 +16,7 @@ extension UnitReport {
         self.init(text: isAlive ? String(decoding: bytes ?? [], as: UTF8.self) : "")
     }
 
-    init(besideSocket socket: String) {
+    package init(besideSocket socket: String) {
         self.init(runtime: String(socket[..<(socket.lastIndex(of: "/") ?? socket.endIndex)]))
     }
 }

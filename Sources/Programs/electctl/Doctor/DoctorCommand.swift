@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ArgumentParser
+package import ArgumentParser
 import Config
 import Control
 import ElectClient
@@ -9,8 +9,8 @@ import Linux
 
 /// Checks everything that a lease depends on. If electd does not run, the doctor checks what it
 /// needs to start.
-struct DoctorCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct DoctorCommand: ParsableCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "doctor",
         abstract: "Look for problems on this host and in its cluster, and explain how to fix them.",
         discussion: """
@@ -23,7 +23,9 @@ struct DoctorCommand: ParsableCommand {
     @OptionGroup var configuration: ConfigurationOption
     @Flag(help: "Print the findings as JSON.") var json = false
 
-    func run() throws {
+    package init() {}
+
+    package func run() throws {
         let path = try socketPath()
         let report: DoctorReport
         var failure: ClientError?

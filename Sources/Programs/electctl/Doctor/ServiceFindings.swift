@@ -7,8 +7,8 @@ import JobRules
 import Linux
 
 /// The state of electd's own services, which an administrator may have masked or disabled.
-struct ServiceSnapshot {
-    static var startHelpers: String {
+package struct ServiceSnapshot {
+    package static var startHelpers: String {
         "run \(command: "systemctl unmask electd-switch electd-guard") and \(command: "systemctl start electd-switch electd-guard")"
     }
 

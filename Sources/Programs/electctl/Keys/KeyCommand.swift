@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ArgumentParser
+package import ArgumentParser
 import Config
 import Control
 import ElectClient
@@ -9,16 +9,16 @@ import Linux
 import SystemPackage
 
 /// `electctl key` groups the commands that create and rotate the cluster key.
-struct KeyCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct KeyCommand: ParsableCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "key",
         abstract: "Create or change the key that all hosts of a cluster share.",
         subcommands: [Generate.self, Rotate.self]
     )
 
     /// `electctl key generate` creates a random cluster key, for a setup without `electctl create`.
-    struct Generate: ParsableCommand {
-        static let configuration = CommandConfiguration(
+    package struct Generate: ParsableCommand {
+        package static let configuration = CommandConfiguration(
             commandName: "generate",
             abstract: "Create a new key in a file that only its owner can read.",
             discussion:
@@ -36,7 +36,9 @@ struct KeyCommand: ParsableCommand {
         @Flag(help: "Print the result as JSON.") var json = false
         @OptionGroup var host: ConfigurationOption
 
-        func run() throws {
+        package init() {}
+
+        package func run() throws {
             let file: String =
                 try file ?? (host.config == nil ? KeyFile.defaultPath : host.read().clusterKeyPath)
             do throws(SystemError) {
@@ -72,13 +74,15 @@ struct KeyCommand: ParsableCommand {
             }
         }
     }
+
+    package init() {}
 }
 
 extension KeyCommand {
     /// `electctl key rotate` replaces the cluster key on this host without interrupting the
     /// cluster.
-    struct Rotate: ParsableCommand {
-        static let configuration = CommandConfiguration(
+    package struct Rotate: ParsableCommand {
+        package static let configuration = CommandConfiguration(
             commandName: "rotate",
             abstract: "Change the cluster key while the cluster runs.",
             discussion: """
@@ -94,11 +98,13 @@ extension KeyCommand {
         @Flag(help: "Print the reply as JSON.") var json = false
         @OptionGroup var socket: SocketOption
 
+        package init() {}
+
         /// The same command begins, continues and ends a rotation. After a leak, the operator must
         /// not mistake the end of an earlier rotation for a change of the key.
         private static let noNewKey = "no new key was created"
 
-        func run() throws {
+        package func run() throws {
             // Connect first, so that no file is written if electd is absent or forbidden.
             try socket.daemon.read { _ in }
             let file = try keyFile()

@@ -1,36 +1,36 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Config
-import Control
-import ElectTypes
+package import Config
+package import Control
+package import ElectTypes
 import JobTypes
 import Linux
 
 /// The file from which electd takes the cluster key at its next start.
-struct KeyFile {
-    static var defaultPath: String { Instance.current.keyFile }
+package struct KeyFile {
+    package static var defaultPath: String { Instance.current.keyFile }
 
-    let path: String
+    package let path: String
     /// Whether a container provides the file as a credential, and so decides its mode and owner.
-    private(set) var isContainerCredential: Bool
+    package private(set) var isContainerCredential: Bool
     /// The path of the credential, the copy of this file that systemd gave the running electd.
-    let copy: String?
+    package let copy: String?
     /// The systemd unit that has received the credential.
-    private(set) var unit: String?
+    package private(set) var unit: String?
 
     /// The path of electctl's own key credential. In a container, electd uses the same file.
-    static var ownCredential: String? {
+    package static var ownCredential: String? {
         ClusterKey.credential(in: ProcessEnvironment["CREDENTIALS_DIRECTORY"])
     }
 
-    init(_ path: String, copy: String? = nil) {
+    package init(_ path: String, copy: String? = nil) {
         self.path = path
         self.copy = copy
         isContainerCredential = path == Self.ownCredential
     }
 
     /// - Parameter setup: the files of the running electd; nil if it does not run.
-    init(_ setup: Setup?, _ configuration: Configuration?) {
+    package init(_ setup: Setup?, _ configuration: Configuration?) {
         let configured = configuration?.clusterKeyPath ?? Self.defaultPath
         guard let setup else {
             self.init(Self.ownCredential ?? configuration?.keySource ?? configured)
@@ -48,7 +48,7 @@ struct KeyFile {
     }
 
     /// The file that systemd passes to a unit as `cluster.key`. `systemctl show` cannot print it.
-    static func credentialSource(of unit: String) -> String? {
+    package static func credentialSource(of unit: String) -> String? {
         HostProbe.program("systemctl", "cat", "--", unit).flatMap {
             credentialSource(inUnitText: $0.replacing("%i", with: UnitName(unit).argument ?? "%i"))
         }
@@ -66,19 +66,19 @@ struct KeyFile {
         return source.flatMap { $0.hasPrefix("/") && !$0.contains("%") ? String($0) : nil }
     }
 
-    func read() throws(ConfigurationError) -> ClusterKey {
+    package func read() throws(ConfigurationError) -> ClusterKey {
         let directory = isContainerCredential ? String(path.dropLast("/cluster.key".count)) : nil
         return try ClusterKey(path: path, credentialsDirectory: directory)
     }
 
     /// The path without symbolic links. A new key must replace the target, not the link.
-    var target: String { SymbolicLink.resolve(path) }
+    package var target: String { SymbolicLink.resolve(path) }
 }
 
 extension Configuration {
     /// The file with the cluster key. A credential of `electd.service` takes precedence over
     /// `Key=`.
-    var keySource: String {
+    package var keySource: String {
         guard runtimeDirectory == Instance.current.runtimeDirectory, HostProbe.hasSystemd,
             let source = KeyFile.credentialSource(of: Instance.current.unit(.daemon)),
             FileSystem.exists(source)

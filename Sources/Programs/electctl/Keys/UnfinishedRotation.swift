@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Control
+package import Control
 import ElectTypes
 
 /// What keeps a rotation of the cluster key from ending, as `status`, `doctor` and `key rotate`
 /// report it.
-enum UnfinishedRotation {
+package enum UnfinishedRotation {
     /// These members lack the new key.
     case waitsForMembers(String)
     /// All known members have the new key, but only a leader can confirm that there are no others.
     case waitsForLeader
 
     /// Returns nil if no rotation is under way.
-    init?(_ status: Status) {
+    package init?(_ status: Status) {
         guard !status.withoutNewKey.isEmpty else { return nil }
         // A host also names only itself if it is the last one without the key. Once the others have
         // locked it out, it knows no leader either, and waiting would not help.
@@ -24,14 +24,14 @@ enum UnfinishedRotation {
         }
     }
 
-    var cause: String {
+    package var cause: String {
         switch self {
         case .waitsForMembers(let names): "the new cluster key is missing on \(names)"
         case .waitsForLeader: "this host knows no leader, and still accepts the old cluster key"
         }
     }
 
-    var remedy: String {
+    package var remedy: String {
         switch self {
         case .waitsForMembers: "copy it there, and run \(command: "electctl key rotate") there"
         case .waitsForLeader:

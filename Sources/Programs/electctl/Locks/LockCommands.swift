@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ArgumentParser
+package import ArgumentParser
 import Control
 import ElectClient
 import ElectTypes
@@ -8,8 +8,8 @@ import Glibc
 import Linux
 
 /// `electctl lock` lets hosts take turns, as flock(1) does for the processes of one host.
-struct LockCommand: WrapperCommand {
-    static let configuration = CommandConfiguration(
+package struct LockCommand: WrapperCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "lock",
         abstract: "Take a cluster-wide lock, so that one host at a time does something.",
         discussion: """
@@ -31,7 +31,9 @@ struct LockCommand: WrapperCommand {
     @Argument(parsing: .postTerminator, help: "The command and its arguments; '--' is optional.")
     var command: [String] = []
 
-    func validate() throws {
+    package init() {}
+
+    package func validate() throws {
         if noWait, waiting.timeout != nil {
             throw ValidationError("--no-wait and --timeout exclude each other")
         }
@@ -41,7 +43,7 @@ struct LockCommand: WrapperCommand {
         }
     }
 
-    func run() throws {
+    package func run() throws {
         let daemon = socket.daemon.within(waiting.timeout)
         var claimant = try LockClaimant(name, at: daemon, isForCommand: !command.isEmpty)
         let token = try claimant.acquire(waits: !noWait)
@@ -67,8 +69,8 @@ struct LockCommand: WrapperCommand {
 }
 
 /// `electctl unlock` releases the lock of this host, or frees one whose holder cannot.
-struct UnlockCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct UnlockCommand: ParsableCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "unlock",
         abstract: "Release a lock that this host holds.",
         discussion: """
@@ -85,7 +87,9 @@ struct UnlockCommand: ParsableCommand {
     @Flag(name: .shortAndLong, help: "Print nothing but errors.") var quiet = false
     @OptionGroup var socket: SocketOption
 
-    func run() throws {
+    package init() {}
+
+    package func run() throws {
         var daemon: LocalDaemon = timeoutOption.daemon(at: socket.path)
         // Get the newest decree first, because a host that has just booted may not know its claim.
         try remove([], on: daemon.status().selfName, at: daemon)

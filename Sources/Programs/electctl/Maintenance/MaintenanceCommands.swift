@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ArgumentParser
+package import ArgumentParser
 import Config
-import Control
-import ElectClient
+package import Control
+package import ElectClient
 import ElectTypes
-import JobTypes
+package import JobTypes
 import Linux
 
 /// A command that waits for a yes which can become a no again. On a host with several clusters, all
 /// of them must therefore say yes in the same round.
-protocol AwaitedCheck: ParsableCommand {
+package protocol AwaitedCheck: ParsableCommand {
     /// What the command waits for; nil if it asks only once.
     var goal: String? { get }
     var socket: SocketOption { get }
@@ -21,7 +21,7 @@ protocol AwaitedCheck: ParsableCommand {
 }
 
 extension AwaitedCheck {
-    var daemon: LocalDaemon { socket.daemon.within(waiting.timeout) }
+    package var daemon: LocalDaemon { socket.daemon.within(waiting.timeout) }
 
     func check() throws {
         let daemon = daemon
@@ -32,8 +32,8 @@ extension AwaitedCheck {
 }
 
 /// `electctl ok-to-stop` guards maintenance: it fails if stopping this host would cause an outage.
-struct OkToStopCommand: AwaitedCheck {
-    static let configuration = CommandConfiguration(
+package struct OkToStopCommand: AwaitedCheck {
+    package static let configuration = CommandConfiguration(
         commandName: "ok-to-stop",
         abstract: "Check whether this host may be stopped now: exit 0 yes, 3 no, 4 unknown.",
         discussion: """
@@ -43,20 +43,22 @@ struct OkToStopCommand: AwaitedCheck {
             """
     )
 
-    @OptionGroup var socket: SocketOption
+    @OptionGroup package var socket: SocketOption
     @Flag(help: "Wait until this host may be stopped.") var wait = false
-    @OptionGroup var waiting: WaitOption
+    @OptionGroup package var waiting: WaitOption
     @Flag(name: .shortAndLong, help: "Do not print the answer.") var quiet = false
 
-    func validate() throws {
+    package init() {}
+
+    package func validate() throws {
         if waiting.timeout != nil, !wait { throw ValidationError("--timeout needs --wait") }
     }
 
-    var goal: String? { wait ? "until this host may be stopped" : nil }
+    package var goal: String? { wait ? "until this host may be stopped" : nil }
 
-    func run() throws { try check() }
+    package func run() throws { try check() }
 
-    func conclude(_ verdict: Verdict) throws(Failure) {
+    package func conclude(_ verdict: Verdict) throws(Failure) {
         switch verdict {
         case .yes(let reason):
             report("this host may be stopped: \(reason)")
@@ -69,7 +71,7 @@ struct OkToStopCommand: AwaitedCheck {
         }
     }
 
-    func ask(_ daemon: LocalDaemon, _ runs: inout RunWait) throws(ClientError) -> Verdict {
+    package func ask(_ daemon: LocalDaemon, _ runs: inout RunWait) throws(ClientError) -> Verdict {
         let survey = try MaintenanceCheck(asking: daemon)
         let note = survey.status.noteOnLockedCommands
         if let run = runs.obstacle(in: survey.status), survey.status.answer.role == .leader {
@@ -90,26 +92,28 @@ struct OkToStopCommand: AwaitedCheck {
 }
 
 /// `electctl wait-ready` holds a rolling restart back until this host can be relied on again.
-struct WaitReadyCommand: AwaitedCheck {
-    static let configuration = CommandConfiguration(
+package struct WaitReadyCommand: AwaitedCheck {
+    package static let configuration = CommandConfiguration(
         commandName: "wait-ready",
         abstract: "Wait until this host is up and passes its health checks, and any job runs.",
         discussion: "Run it after maintenance, before you go on to the next host."
     )
 
-    @OptionGroup var socket: SocketOption
-    @OptionGroup var waiting: WaitOption
+    @OptionGroup package var socket: SocketOption
+    @OptionGroup package var waiting: WaitOption
     @Flag(name: .shortAndLong, help: "Do not print the answer.") var quiet = false
 
-    var goal: String? { "until this host is ready and the job runs" }
+    package init() {}
 
-    func run() throws { try check() }
+    package var goal: String? { "until this host is ready and the job runs" }
 
-    func ask(_ daemon: LocalDaemon, _: inout RunWait) throws(ClientError) -> Verdict {
+    package func run() throws { try check() }
+
+    package func ask(_ daemon: LocalDaemon, _: inout RunWait) throws(ClientError) -> Verdict {
         try MaintenanceCheck(asking: daemon).isBack()
     }
 
-    func conclude(_ verdict: Verdict) {
+    package func conclude(_ verdict: Verdict) {
         if !quiet { standardOutput(verdict.reason) }
     }
 }

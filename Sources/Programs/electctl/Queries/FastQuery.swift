@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ArgumentParser
+package import ArgumentParser
 import ElectTypes
 
 /// A fast path for the queries that probes and scripts run all the time.
@@ -8,14 +8,14 @@ import ElectTypes
 /// ArgumentParser finds options by reflection, which takes longer than the whole query. For the usual
 /// command lines, this type therefore sets the properties of the same command directly. It leaves
 /// every other option, and every mistake, to ArgumentParser.
-struct FastQuery {
+package struct FastQuery {
     private let words: [String]
     private var wordsRead: Int = 0
 
     private init(words: [String]) { self.words = words }
 
     /// Returns nil if ArgumentParser must read this command line.
-    static func command(for arguments: [String]) -> (any ParsableCommand)? {
+    package static func command(for arguments: [String]) -> (any ParsableCommand)? {
         var query = FastQuery(words: Array(arguments.dropFirst()))
         do {
             var command: any ParsableCommand

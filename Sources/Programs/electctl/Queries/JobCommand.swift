@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ArgumentParser
+package import ArgumentParser
 import Control
 import ElectClient
 import ElectTypes
@@ -8,8 +8,8 @@ import JobTypes
 import Linux
 
 /// `electctl job` tells monitoring and scripts whether the job runs anywhere in the cluster.
-struct JobCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct JobCommand: ParsableCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "job",
         abstract: "Check whether the job runs, on any host: exit 0 yes, 3 no, 4 unknown.",
         discussion: """
@@ -24,11 +24,13 @@ struct JobCommand: ParsableCommand {
     @Flag(name: .shortAndLong, help: "Print only errors and --json.") var quiet = false
     @Flag(help: "Print the state as JSON.") var json = false
 
-    func validate() throws {
+    package init() {}
+
+    package func validate() throws {
         if waiting.timeout != nil, !wait { throw ValidationError("--timeout needs --wait") }
     }
 
-    func run() throws {
+    package func run() throws {
         var job: JobStatus?
         func judge(_ status: Status) throws(ClientError) -> Verdict {
             job = status.job

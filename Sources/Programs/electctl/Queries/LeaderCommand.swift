@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ArgumentParser
+package import ArgumentParser
 import Control
 import ElectClient
 import ElectTypes
 import Linux
 
 /// `electctl leader` gives scripts the name of the leader.
-struct LeaderCommand: LeaderQuery {
-    static let configuration = CommandConfiguration(
+package struct LeaderCommand: LeaderQuery {
+    package static let configuration = CommandConfiguration(
         commandName: "leader",
         abstract: "Print the name of the leader.",
         discussion: """
@@ -25,21 +25,23 @@ struct LeaderCommand: LeaderQuery {
     @OptionGroup var socket: SocketOption
     @OptionGroup var timeout: QueryTimeoutOption
     @Flag(help: "Print a line at once and at each change; it is empty while unsure.")
-    var watch = false
+    package var watch = false
     @Option(name: .customLong("print"), help: LeaderFields.help, transform: LeaderFields.parse)
     var fields: LeaderFields?
     @Flag(help: "Print the whole reply as JSON, even if it is unsure.") var json = false
 
-    var format: AnswerFormat { json ? .json : .nothing }
+    package init() {}
 
-    func validate() throws {
+    package var format: AnswerFormat { json ? .json : .nothing }
+
+    package func validate() throws {
         if watch { try timeout.refuseForWatch() }
         if json, watch || fields != nil {
             throw ValidationError("--json cannot be combined with --watch or --print")
         }
     }
 
-    func run() throws {
+    package func run() throws {
         let fields = fields ?? .name
         let daemon = try timeout.daemon(at: socket.path, orPrint: format)
         guard watch else { return try printLeader(asking: daemon, fields, as: format) }
@@ -55,8 +57,8 @@ struct LeaderCommand: LeaderQuery {
 }
 
 /// `electctl is-leader` gives scripts and probes this host's role as an exit status.
-struct IsLeaderCommand: LeaderQuery {
-    static let configuration = CommandConfiguration(
+package struct IsLeaderCommand: LeaderQuery {
+    package static let configuration = CommandConfiguration(
         commandName: "is-leader",
         abstract: "Check whether this host leads: exit 0 yes, 3 no, 4 unsure.",
         discussion: """
@@ -73,9 +75,11 @@ struct IsLeaderCommand: LeaderQuery {
     @Flag(name: .shortAndLong, help: "Print only errors and --json.") var quiet = false
     @Flag(help: "Print the whole reply as JSON.") var json = false
 
-    var format: AnswerFormat { json ? .json : quiet ? .nothing : .role }
+    package init() {}
 
-    func run() throws {
+    package var format: AnswerFormat { json ? .json : quiet ? .nothing : .role }
+
+    package func run() throws {
         try printRole(asking: timeout.daemon(at: socket.path, orPrint: format), as: format)
     }
 }
@@ -105,6 +109,6 @@ private func printRole(asking daemon: LocalDaemon, as format: AnswerFormat) thro
 }
 
 /// A command that prints an answer even if it fails, because jq 1.6 takes empty input for true.
-protocol LeaderQuery: ParsableCommand {
+package protocol LeaderQuery: ParsableCommand {
     var format: AnswerFormat { get }
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ArgumentParser
+package import ArgumentParser
 import Control
 import ElectClient
 import ElectTypes
@@ -10,8 +10,8 @@ import JobTypes
 import Linux
 
 /// `electctl status` shows this host's view of the cluster on one page.
-struct StatusCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct StatusCommand: ParsableCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "status",
         abstract: "Show who leads, the quorum, the members, and any problem.",
         discussion: """
@@ -26,7 +26,9 @@ struct StatusCommand: ParsableCommand {
     @OptionGroup var timeout: QueryTimeoutOption
     @Flag(help: "Print the status as JSON, the same as in status.json.") var json = false
 
-    func run() throws {
+    package init() {}
+
+    package func run() throws {
         let daemon = try timeout.daemon(at: socket.path)
         // Fetch the history first, so that the status is fresh when it is printed.
         let newest = json ? nil : daemon.recentHistory.last

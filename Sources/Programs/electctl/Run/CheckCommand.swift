@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ArgumentParser
+package import ArgumentParser
 import Config
 import Control
 import ElectTypes
@@ -10,8 +10,8 @@ import Linux
 import HealthChecks
 
 /// `electctl check` runs the health checks, as a service or once for debugging.
-struct CheckCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct CheckCommand: ParsableCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "check",
         abstract: "Run the checks of [Ready] in electd.conf, and report the results to electd.",
         discussion: """
@@ -21,13 +21,15 @@ struct CheckCommand: ParsableCommand {
     )
 
     @Flag(help: "Run each check once, and show its user, time, status and output. Report nothing.")
-    var once = false
+    package var once = false
     @OptionGroup var file: ConfigurationOption
+
+    package init() {}
 
     /// The environment variable that tells electctl that `runWithDropIns` has started it.
     private static let mark = "ELECTCTL_IN_SERVICE"
 
-    func run() throws {
+    package func run() throws {
         guard once else { return try Checker(log: standardError).run(read: file.read) }
         let configuration = try file.read()
         if configuration.ready.checks.isEmpty { return standardError(Checker.nothingToCheck) }

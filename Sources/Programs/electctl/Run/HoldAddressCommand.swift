@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ArgumentParser
+package import ArgumentParser
 import VirtualIP
 
 /// `electctl hold-address` manages a virtual IP without electd-address@.service.
-struct HoldAddressCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct HoldAddressCommand: ParsableCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "hold-address",
         abstract: "Keep a virtual IP on a network interface while this host leads.",
         discussion: """
@@ -29,7 +29,9 @@ struct HoldAddressCommand: ParsableCommand {
     )
     var address: VirtualAddress
 
-    func run() throws {
+    package init() {}
+
+    package func run() throws {
         if remove { return try address.removeLeftover(on: interface) }
         try address.hold(on: interface, socket: socket.path, log: standardError)
     }

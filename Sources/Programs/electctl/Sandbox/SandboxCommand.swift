@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ArgumentParser
+package import ArgumentParser
 import Config
 import Control
 import Glibc
 import Linux
 
 /// `electctl sandbox` lets a developer try a program against a temporary cluster.
-struct SandboxCommand: WrapperCommand {
-    static let configuration = CommandConfiguration(
+package struct SandboxCommand: WrapperCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "sandbox",
         abstract: "Start a temporary cluster on this machine, for development and tests.",
         discussion: """
@@ -31,7 +31,9 @@ struct SandboxCommand: WrapperCommand {
     @Argument(parsing: .postTerminator, help: "The command and its arguments, after '--'.")
     var command: [String] = []
 
-    func validate() throws {
+    package init() {}
+
+    package func validate() throws {
         guard (1...7).contains(hosts) else { throw ValidationError("--hosts must be from 1 to 7") }
         for program in programs {
             do { _ = try OperatorValue.name(program) } catch {
@@ -40,7 +42,7 @@ struct SandboxCommand: WrapperCommand {
         }
     }
 
-    func run() throws {
+    package func run() throws {
         do {
             Glibc.exit(try runCluster())
         } catch let interruption as Sandbox.Interruption {

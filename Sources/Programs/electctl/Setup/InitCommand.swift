@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ArgumentParser
+package import ArgumentParser
 import Config
 import Control
 import ElectTypes
@@ -10,8 +10,8 @@ import StateStore
 import SystemPackage
 
 /// `electctl init` prepares a host to bootstrap a cluster from a fixed list of members.
-struct InitCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct InitCommand: ParsableCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "init",
         abstract: "Make this host one of the first members of a new cluster.",
         discussion: """
@@ -32,12 +32,14 @@ struct InitCommand: ParsableCommand {
     @OptionGroup var host: HostOptions
     @Flag(help: "Print the result as JSON.") var json = false
 
-    func validate() throws {
+    package init() {}
+
+    package func validate() throws {
         if members.isEmpty { throw ValidationError("name each of the first members with --member") }
         if let objection = InitialMember.objection(to: members) { throw ValidationError(objection) }
     }
 
-    func run() throws {
+    package func run() throws {
         let configuration = try host.configuration()
         guard members.contains(where: { $0.name == configuration.nodeName }) else {
             throw Failure(

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ArgumentParser
+package import ArgumentParser
 import Config
-import Control
+package import Control
 import ElectTypes
 import Election
 import Glibc
@@ -11,8 +11,8 @@ import StateStore
 import SystemPackage
 
 /// `electctl join` configures this host from a token, and waits until the cluster admits it.
-struct JoinCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct JoinCommand: ParsableCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "join",
         abstract: "Make this host a member of a cluster, with a token from standard input.",
         discussion: """
@@ -34,9 +34,11 @@ struct JoinCommand: ParsableCommand {
     @Flag(help: "Do not ask before a former member gives up its identity.") var yes = false
     @OptionGroup var options: SetupOptions
 
+    package init() {}
+
     /// Refuses a token on the command line, where other users can read it. Call this before
     /// parsing, because the parser would print the token in its error message.
-    static func refuseToken(among words: ArraySlice<String>) throws(Failure) {
+    package static func refuseToken(among words: ArraySlice<String>) throws(Failure) {
         guard words.first == "join", words.contains(where: { $0.contains(Token.prefix) }) else {
             return
         }
@@ -48,11 +50,11 @@ struct JoinCommand: ParsableCommand {
 
     private var role: VotingRole? { witness ? .witness : observer ? .observer : nil }
 
-    func validate() throws {
+    package func validate() throws {
         if witness, observer { throw ValidationError("give --witness or --observer, not both") }
     }
 
-    func run() throws {
+    package func run() throws {
         let source = try tokenSource()
         defer { Self.discardInput(of: source) }
         let token = try source.withoutEcho { try readToken(from: source) }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ArgumentParser
+package import ArgumentParser
 import Config
 import Control
 import ElectClient
@@ -10,8 +10,8 @@ import Linux
 import StateStore
 
 /// `electctl leave` removes this host from its cluster, and sets its files aside.
-struct LeaveCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct LeaveCommand: ParsableCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "leave",
         abstract: "Take this host out of its cluster: undo 'create' or 'join'.",
         discussion: """
@@ -26,7 +26,9 @@ struct LeaveCommand: ParsableCommand {
     @OptionGroup var timeoutOption: TimeoutOption
     @OptionGroup var file: ConfigurationOption
 
-    func run() throws {
+    package init() {}
+
+    package func run() throws {
         let files = try SetupFiles(path: file.path())
         // A cloned host must not remove its member, because that would remove the original host.
         let isOut = files.tombstone != nil || files.cloneError != nil

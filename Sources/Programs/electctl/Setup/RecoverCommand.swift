@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ArgumentParser
+package import ArgumentParser
 import Config
 import Control
 import Election
@@ -8,8 +8,8 @@ import Linux
 import StateStore
 
 /// `electctl recover` is the last resort after a majority of the voters is lost for good.
-struct RecoverCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct RecoverCommand: ParsableCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "recover",
         abstract: "Last resort: start a new cluster from a survivor, at the risk of split brain.",
         discussion: """
@@ -43,7 +43,9 @@ struct RecoverCommand: ParsableCommand {
     @Flag(help: "Do not ask.") var yes = false
     @OptionGroup var host: HostOptions
 
-    func run() throws {
+    package init() {}
+
+    package func run() throws {
         // This check cannot be in validate(), which also runs for `recover inspect`.
         if (keep == nil) != follow {
             throw Failure(
@@ -136,8 +138,8 @@ struct RecoverCommand: ParsableCommand {
     }
 
     /// `electctl recover inspect` compares state directories, to choose the host to recover on.
-    struct Inspect: ParsableCommand {
-        static let configuration = CommandConfiguration(
+    package struct Inspect: ParsableCommand {
+        package static let configuration = CommandConfiguration(
             commandName: "inspect",
             abstract: "Show the contents of state directories, and which is the newest.",
             discussion: "To compare several hosts, copy their directories to one of them."
@@ -145,7 +147,9 @@ struct RecoverCommand: ParsableCommand {
 
         @Argument(help: "State directories.", completion: .directory) var directories: [String]
 
-        func run() throws {
+        package init() {}
+
+        package func run() throws {
             var records: [(path: String, record: Record)] = []
             var failures: [Failure] = []
             for path in directories {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ArgumentParser
+package import ArgumentParser
 import Config
 import Control
 import ElectTypes
@@ -52,8 +52,8 @@ struct SetupOptions: ParsableArguments {
 }
 
 /// `electctl create` bootstraps a cluster of one host, which others can then join.
-struct CreateCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct CreateCommand: ParsableCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "create",
         abstract: "Create a cluster on this host, and print the join token for the others.",
         discussion: """
@@ -71,13 +71,15 @@ struct CreateCommand: ParsableCommand {
     var force = false
     @OptionGroup var options: SetupOptions
 
-    func validate() throws {
+    package init() {}
+
+    package func validate() throws {
         if name.isEmpty { throw ValidationError("Missing expected argument '<cluster>'") }
     }
 
     private var name: String { cluster ?? Instance.current.name ?? "" }
 
-    mutating func run() throws {
+    package mutating func run() throws {
         let cluster = name
         try options.adaptToInstance(cluster: cluster)
         var host = try HostSetup(cluster, options)
@@ -155,15 +157,17 @@ struct CreateCommand: ParsableCommand {
 }
 
 /// `electctl token` prints the join token again, with the current key and addresses.
-struct TokenCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct TokenCommand: ParsableCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "token",
         abstract: "Print the secret token with which another host joins this cluster."
     )
 
     @OptionGroup var file: ConfigurationOption
 
-    func run() throws {
+    package init() {}
+
+    package func run() throws {
         standardOutput(secret: try Token(of: file.read()).text)
     }
 }

@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Config
-import Control
+package import Config
+package import Control
 import ElectClient
 import ElectTypes
 import Linux
 import RecordFormat
-import StateStore
+package import StateStore
 
 /// The files that make a host part of a cluster.
-struct SetupFiles {
-    let configuration: Configuration
-    let mainFile: String
+package struct SetupFiles {
+    package let configuration: Configuration
+    package let mainFile: String
 
     /// - Parameter cluster: the name to assume if the configuration has none.
-    init(path: String?, cluster: String = "none", name: String? = nil) throws(Failure) {
+    package init(path: String?, cluster: String = "none", name: String? = nil) throws(Failure) {
         do {
             configuration = try Configuration(
                 readingFrom: path,
@@ -27,15 +27,15 @@ struct SetupFiles {
         mainFile = path ?? Configuration.defaultPath
     }
 
-    var statePath: String { configuration.stateDirectory }
+    package var statePath: String { configuration.stateDirectory }
 
-    var tombstone: Tombstone? {
+    package var tombstone: Tombstone? {
         guard let directory = try? Directory.open(statePath) else { return nil }
         return try? Tombstone(in: directory)
     }
 
     /// The advice if the state directory comes from another machine.
-    var cloneError: String? {
+    package var cloneError: String? {
         guard let directory = try? Directory.open(statePath) else { return nil }
         return MachineBinding.objection(to: directory)
     }
@@ -47,7 +47,7 @@ struct SetupFiles {
     }
 
     /// Whether this host was never set up, or has left its cluster.
-    var isInNoCluster: Bool {
+    package var isInNoCluster: Bool {
         guard Configuration.variables.isEmpty, tombstone == nil,
             (try? FileIdentity("\(statePath)/\(StateFile.record.name)")) == nil
         else { return false }
@@ -58,7 +58,7 @@ struct SetupFiles {
 extension ClientError {
     /// The description for an operator. It replaces the usual advice to start electd on a host that
     /// is not set up, was removed, or is a clone.
-    var explanation: String {
+    package var explanation: String {
         guard socketWithoutDaemon == Instance.current.socket,
             let reason = (try? SetupFiles(path: nil))?.reasonNotToStart
         else { return description }
