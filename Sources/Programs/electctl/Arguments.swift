@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ArgumentParser
+import CommandSupport
 
 // People type more forms than swift-argument-parser accepts. They are rewritten before it sees them:
 //

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ArgumentParser
+import CommandSupport
 
 /// `electctl completion` prints the script with which a shell completes commands and member names.
 struct CompletionCommand: ParsableCommand {

@@ -1,10 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ArgumentParser
+import CommandSupport
 import Control
+import Doctor
 import ElectTypes
 import Glibc
+import JobCommands
 import Linux
+import MaintenanceCommands
+import QueryCommands
+import SetupCommands
 
 /// The root command. It parses the arguments, and turns errors into messages and exit statuses.
 @main

@@ -26,6 +26,7 @@ CORE = [
 SHELL = CORE + [
     "CLinux", "Linux", "CSystemd", "Systemd", "Config", "Control", "StateStore", "Session", "JobRules", "JobHost",
     "Daemon", "ElectClient", "FakeElectd", "electd-switch", "HealthChecks", "VirtualIP", "electd", "electctl",
+    "CommandSupport", "QueryCommands", "SetupCommands", "MaintenanceCommands", "Doctor", "JobCommands",
     "SystemdBus", "electbench",
     # Of this module, only the tests that a mutant names are run.
     "ElectctlTests",

@@ -4,7 +4,7 @@ import Control
 import Foundation
 import Testing
 
-@testable import electctl
+@testable import Doctor
 
 @Suite("the findings of the doctor in the guide to monitoring")
 struct FindingTests {

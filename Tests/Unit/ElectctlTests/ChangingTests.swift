@@ -6,7 +6,7 @@ import ForkIsolation
 import Glibc
 import Testing
 
-@testable import electctl
+@testable import MaintenanceCommands
 
 /// Each command against a fake electd: the request that it sends, and the text that it prints.
 @Suite("electctl commands that change the cluster", .startsProcesses)

@@ -2,7 +2,7 @@
 
 import Testing
 
-@testable import electctl
+@testable import JobCommands
 
 @Suite("the drop-ins that 'check --once' applies") struct CheckDropInTests {
     @Test(

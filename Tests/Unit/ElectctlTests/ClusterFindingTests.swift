@@ -7,7 +7,9 @@ import Foundation
 import JobTypes
 import Testing
 
-@testable import electctl
+@testable import CommandSupport
+@testable import Doctor
+@testable import QueryCommands
 
 @Suite("the doctor and a second or useless cluster")
 struct ClusterFindingTests {

@@ -10,7 +10,8 @@ import FoundationEssentials
 import LongTests
 import Testing
 
-@testable import electctl
+@testable import QueryCommands
+@testable import SetupCommands
 
 /// The real program against a fake electd. Output and status are compared as a whole.
 @Suite("electctl", .startsProcesses)

@@ -12,7 +12,8 @@ import StateStore
 import SystemPackage
 import Testing
 
-@testable import electctl
+@testable import CommandSupport
+@testable import Doctor
 
 /// The doctor on this host alone: its clock, disk, process, units and state, and the page.
 @Suite("electctl doctor, on this host", .startsProcesses)

@@ -8,7 +8,8 @@ import Glibc
 import Linux
 import Testing
 
-@testable import electctl
+@testable import CommandSupport
+@testable import Doctor
 
 /// Each finding of `electctl doctor`, from a snapshot in which only that is wrong.
 @Suite("electctl doctor")

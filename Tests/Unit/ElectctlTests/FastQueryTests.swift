@@ -4,7 +4,9 @@ import ArgumentParser
 import Control
 import Testing
 
+@testable import CommandSupport
 @testable import electctl
+@testable import QueryCommands
 
 @Suite("electctl without its parser")
 struct FastQueryTests {

@@ -7,7 +7,9 @@ import FoundationEssentials
 import JobTypes
 import Testing
 
-@testable import electctl
+@testable import CommandSupport
+@testable import Doctor
+@testable import QueryCommands
 
 @Suite("the state of the job, in words")
 struct JobTests {

@@ -6,7 +6,8 @@ import FakeElectd
 import JobTypes
 import Testing
 
-@testable import electctl
+@testable import CommandSupport
+@testable import MaintenanceCommands
 
 @Suite("whether the job has proved itself on a new leader")
 struct JobTrialTests {

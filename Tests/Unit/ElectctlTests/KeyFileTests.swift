@@ -2,7 +2,8 @@
 
 import Testing
 
-@testable import electctl
+@testable import CommandSupport
+@testable import SetupCommands
 
 @Suite("the source of the credential") struct KeyFileTests {
     @Test(

@@ -8,7 +8,8 @@ import ForkIsolation
 import JobTypes
 import Testing
 
-@testable import electctl
+@testable import CommandSupport
+@testable import MaintenanceCommands
 
 extension MaintenanceCheck {
     /// As db1 sees two healthy servers and the witness db3. The job runs on db2.

@@ -6,7 +6,8 @@ import FakeElectd
 import ForkIsolation
 import Testing
 
-@testable import electctl
+@testable import CommandSupport
+@testable import QueryCommands
 
 /// The page of `electctl status`, compared as a whole, because scripts read it too.
 @Suite("the page of electctl status", .startsProcesses)

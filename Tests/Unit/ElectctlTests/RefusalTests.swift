@@ -3,7 +3,7 @@
 import ElectTypes
 import Testing
 
-@testable import electctl
+@testable import CommandSupport
 
 @Suite("refusals that another host has worded")
 struct RefusalTests {

@@ -5,7 +5,7 @@ import ElectTypes
 import FakeElectd
 import Testing
 
-@testable import electctl
+@testable import QueryCommands
 
 @Suite("the lines that scripts read")
 struct ScriptOutputTests {

@@ -7,7 +7,7 @@ import Election
 import FakeElectd
 import Testing
 
-@testable import electctl
+@testable import SetupCommands
 
 @Suite("the token of create and join")
 struct TokenTests {
