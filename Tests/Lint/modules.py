@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Checks the READMEs of the folders in Sources: the code and Package.swift import exactly what their tables allow, and
-the files that they and ARCHITECTURE.md name exist. Also, Consensus imports nothing of Job, and each type that runs on a
-host has a name of its own.
+the files that they and ARCHITECTURE.md name exist. Also, Consensus and Platform import nothing of Job but JobTypes, and only
+in the files of job-importers.txt. Finally, each type that runs on a host has a name of its own.
 
     python3 Tests/Lint/modules.py             prints the differences, and exits with 1 if there are any
     REWRITE=1 python3 Tests/Lint/modules.py   first writes the imports of Package.swift into the tables
@@ -18,6 +18,7 @@ TABLE = re.compile(r"(?m)^\| module \|.*\n(?:\|.*\n)+")
 ROW = re.compile(r"(?m)^(\| (`[^|\n]*) \| [^|\n]* \|)([^|\n]*)\|$")
 TARGET = r'(?:\.t|T)arget\(\s*name: "([^"]+)"(?:,\s*dependencies: \[([^\]]*)\])?'
 IMPORT = r"(?m)^(?:@\w+ )?(?:\w+ )?import (?:struct |enum |func )?(\w+)"
+BELOW_THE_JOB = ("Consensus", "Platform")
 TYPE = r"(?m)^(?:\w+ )*(?:struct|class|enum|protocol) (\w+)"
 
 
@@ -32,6 +33,19 @@ def repeated_types():
             for name in re.findall(TYPE, file.read_text()):
                 places[name].append(str(file))
     return [f"{name} is declared in {' and '.join(files)}" for name, files in places.items() if len(files) > 1]
+
+
+def job_importers() -> list[str]:
+    """Compares the files that import JobTypes with their list. A re-export would hide further users."""
+    listed = pathlib.Path("Tests/Lint/job-importers.txt")
+    allowed = {line for line in listed.read_text().splitlines() if not line.startswith("#")}
+    code = {file: file.read_text() for file in sorted(pathlib.Path("Sources").rglob("*.swift"))}
+    found = {str(file) for file in code if file.parts[1] in BELOW_THE_JOB and "JobTypes" in re.findall(IMPORT, code[file])}
+    return [
+        *(f"{file} imports JobTypes, but {listed} does not allow that" for file in sorted(found - allowed)),
+        *(f"{file} does not import JobTypes, so remove it from {listed}" for file in sorted(allowed - found)),
+        *(f"{file} re-exports JobTypes" for file in code if re.search(r"@_exported.* import JobTypes", code[file])),
+    ]
 
 
 def main():
@@ -54,13 +68,13 @@ def main():
         f"{directories[module].parent}/README.md has no row for {module}"
         for module in sorted(set(declared) & set(directories) - set(allowed))
     ]
-    wrong += repeated_types()
+    wrong += repeated_types() + job_importers()
     folders = {module: directory.parent.name for module, directory in directories.items()}
     wrong += [
-        f"{module} imports {other}, but the election must not depend on the job"
+        f"{module} imports {other}, but the election and the platform must not depend on the job"
         for module, imports in allowed.items()
         for other in sorted(imports)
-        if (folders.get(module), folders.get(other)) == ("Consensus", "Job") and other != "JobTypes"
+        if folders.get(module) in BELOW_THE_JOB and folders.get(other) == "Job" and other != "JobTypes"
     ]
     for module, imports in allowed.items():
         if module not in directories:
