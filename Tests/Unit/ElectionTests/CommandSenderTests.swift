@@ -141,7 +141,7 @@ import Testing
     func gap() {
         give(.resume)
         learn(8, command: 9)
-        #expect(host.replica.resumingCommand == nil)
+        #expect(!host.replica.commands.hasResume(in: host.replica.learner.slot))
         heartbeat(round: 6)
         #expect(results == [.unknown] && sent.count == 1)
     }
