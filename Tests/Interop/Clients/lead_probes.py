@@ -170,12 +170,13 @@ def a_stall_does_not_end_the_process(host: Host, commands: dict[str, list[str]])
             probes.send(signal.SIGCONT)
 
             for name, process in zip(asking, askers.processes, strict=True):
-                before, end = busy_seconds(process, host.process), time.monotonic() + 0.25
+                before, began = busy_seconds(process, host.process), time.monotonic()
                 process.send_signal(signal.SIGCONT)
-                while time.monotonic() < end and not has_overrun(name):
-                    time.sleep(0.005)
+                while time.monotonic() < began + 0.25 and not has_overrun(name):
+                    time.sleep(0.002)
                 process.send_signal(signal.SIGSTOP)  # or it would delay the next probes
                 if has_overrun(name):
+                    assert time.monotonic() - began > 0.04, f"{name} has not waited for the renewal"
                     # Linux counts a wait only when it is over, so let the daemon run first.
                     last = host.page().valid_until
                     eventually("a renewal", lambda last=last: host.page().valid_until > last)
