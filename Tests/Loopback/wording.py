@@ -3,6 +3,7 @@
 
 import os
 import re
+import shutil
 import signal
 import subprocess
 
@@ -104,7 +105,14 @@ def only_advice_is_adapted() -> None:
         assert label in does(host, "status")
         assert label in page(f"status --socket {host.socket}", 200)
         instance = host.directory / "electd@web"
-        instance.symlink_to(host.runtime)
+        instance.mkdir()
+        (instance / host.socket.name).symlink_to(host.socket)
+        # The daemon words this advice, and takes its instance from the directory of its configuration.
+        host.send(signal.SIGTERM)
+        assert host.ended() == 0
+        host.configuration.symlink_to(shutil.move(host.configuration, instance))
+        host.start_and_wait()
+        does(host, "wait-leader")
         for columns in (30, 65, 80):
             said = " ".join(page(f"status --socket {instance / host.socket.name}", columns).split())
             assert "run 'electctl --instance web token' here, and 'electctl --instance web join'" in said
