@@ -265,6 +265,20 @@ def ordinary_user_reads_the_files():
 
 
 @pytest.mark.case
+@pytest.mark.ci
+def root_runs_in_the_directory_of_a_user():
+    """the socket goes to that user with the files, which an ordinary user would otherwise not believe"""
+    with alone() as host:
+        host.send(signal.SIGTERM)
+        host.ended()
+        for path in host.runtime, *host.runtime.iterdir():
+            os.chown(path, 4711, 4711)
+        host.start()
+        does(host, "wait-leader")
+        assert does(host, "wait-leader", "--timeout", "5s", inside=become(someone())) == "n1"
+
+
+@pytest.mark.case
 def member_list_is_stale_once_in_a_restart():
     """the socket disappears and returns, which must not make an ordinary user's list stale a second time"""
     with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:

@@ -111,6 +111,10 @@ int clinux_set_owner(int fd, uint32_t uid, uint32_t gid) {
     return fchown(fd, uid, gid) < 0 ? -errno : 0;
 }
 
+int clinux_set_user(int directory, const char *name, uint32_t uid) {
+    return fchownat(directory, name, uid, (gid_t)-1, AT_SYMLINK_NOFOLLOW) < 0 ? -errno : 0;
+}
+
 int clinux_set_path_mode(const char *path, uint32_t mode) {
     return chmod(path, (mode_t)mode) < 0 ? -errno : 0;
 }

@@ -156,6 +156,13 @@ public struct Directory: ~Copyable, Sendable {
         try checked(clinux_sync(owned.number), "sync", path)
     }
 
+    /// Gives a socket that this process has bound here to the user who gets its new files.
+    public func adoptSocket(_ name: String) throws(SystemError) {
+        guard let newOwner else { return }
+        let result: Int32 = unsafe clinux_set_user(owned.number, name, newOwner.user)
+        try checked(result, "chown", path(of: name))
+    }
+
     private func setOwner(_ file: Int32, _ path: String) throws(SystemError) {
         guard let newOwner else { return }
         try checked(clinux_set_owner(file, newOwner.user, newOwner.group), "chown", path)

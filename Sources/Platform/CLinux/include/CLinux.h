@@ -151,6 +151,8 @@ int clinux_make_directory(int directory, const char *path, uint32_t mode);
 int clinux_lock(int fd);
 int clinux_set_mode(int fd, uint32_t mode);
 int clinux_set_owner(int fd, uint32_t uid, uint32_t gid);
+// Follows no link, and keeps the group.
+int clinux_set_user(int directory, const char *name, uint32_t uid);
 int clinux_set_path_mode(const char *path, uint32_t mode);
 int clinux_is_in_memory(int fd);
 // 1 if the file has the attribute that `chattr +C` sets.
