@@ -77,9 +77,11 @@ extension Diagnosis {
     /// Adds the leader's units that are active here without a process, such as timers. The daemon
     /// misses them, because it cannot ask systemd.
     mutating func addSecondCopies(among unattached: [String], isActive: (String) -> Bool) {
-        guard !problems.contains(where: { $0.kind == .secondCopy }) else { return }
         let active: [String] = unattached.filter(isActive)
-        if !active.isEmpty { problems.insert(.secondCopy(of: active), at: 0) }
+        guard !active.isEmpty else { return }
+        let copies: Problem = .secondCopy(of: active)
+        let others: [Problem] = problems.filter { $0.kind != .secondCopy }
+        self = Diagnosis(.fault, copies.message, problems: [copies] + others)
     }
 
     /// Names the broken path of each down member that answers this host's probes, but cannot reach the
@@ -94,7 +96,11 @@ extension Diagnosis {
             !$0.up && !$0.reachable && parted.contains($0.name) && !status.cutOff.contains($0.name)
         }
         for voter in missed where voter.role != .observer {
-            problems.removeAll { $0.kind == .voterDown && $0.host == voter.name }
+            problems.removeAll { problem in
+                // COMPAT(0.10.0): that daemon names the host only at the start of its sentence.
+                let host: String = problem.host ?? String(problem.message.prefix { $0 != " " })
+                return problem.kind == .voterDown && host == voter.name
+            }
             problems.append(status.brokenPath(toVoter: voter.name))
         }
         let observers: [String] = missed.filter { $0.role == .observer }.map(\.name)

@@ -190,6 +190,7 @@ struct JobTests {
             #expect(problems(status).map(\.isFault) == [false])
             var diagnosis = status.shownDiagnosis(at: now)
             diagnosis.addSecondCopies(among: status.unattachedUnits) { _ in isActive }
+            #expect((diagnosis.severity == .fault) == (isActive && host == "db1"))
             return diagnosis.problems.filter { $0.kind == .secondCopy }.map(\.isFault)
         }
         #expect(faults(on: "db1", isActive: true) == [true])
@@ -203,8 +204,9 @@ struct JobTests {
         var diagnosis = Diagnosis(of: status, at: now)
         #expect(diagnosis.severity == .fault)
         #expect(diagnosis.text.hasPrefix("a.service belongs to the leader"))
-        diagnosis.addSecondCopies(among: ["a.service"]) { _ in true }
+        diagnosis.addSecondCopies(among: ["a.service", "a.timer"]) { _ in true }
         #expect(diagnosis.problems.count { $0.kind == .secondCopy } == 1)
+        #expect(diagnosis.text.hasPrefix("a.service, a.timer belong to the leader"))
     }
 
     @Test("the daemon publishes no times, and a reader adds those of the moment of reading")
