@@ -66,7 +66,7 @@ package struct LeaveCommand: ParsableCommand {
         if isRemoved { try waitForExit(files) }
         try files.stop(service)
         try service?.systemctl("disable")
-        // Stop the helpers of a named instance. Those of the default instance run on every host.
+        // Stop the helpers of a named instance. Those of the default instance stay while it has units.
         if Instance.current != .default { try service?.systemctl("stop", Service.helpers) }
         // A removed host exits with a status that systemd lists as a failure.
         if service != nil {
