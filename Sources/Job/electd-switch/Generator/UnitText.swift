@@ -39,6 +39,13 @@ struct UnitText {
     /// The last value; nil if there is none, or if an empty assignment has reset it.
     subscript(key: String) -> String? { values[key]?.last.flatMap { $0.isEmpty ? nil : $0 } }
 
+    /// Whether the files have only comments and headers.
+    var isEmpty: Bool { lines.isEmpty }
+
+    func mentions(anyOf names: [String]) -> Bool {
+        lines.contains { line in names.contains { line.contains($0) } }
+    }
+
     func isTrue(_ key: String) -> Bool {
         ["1", "yes", "y", "true", "t", "on"].contains(self[key]?.lowercased())
     }
