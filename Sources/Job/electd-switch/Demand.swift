@@ -66,8 +66,11 @@ enum Demand: String {
     /// yet, such as a template or a new file. Those can start at any time, and without a gate.
     private static func isMentioned(_ instance: Instance, in files: UnitFiles) -> Bool {
         var names: [String] = instance.targets.map(\.text) + ["/electd\(instance.suffix)-switch/"]
-        // With a specifier, a template may name any instance.
-        if instance != .default {
+        if instance == .default {
+            // A unit that requires a virtual IP ends with it, and so belongs to the leader too.
+            names.append("electd-address@")
+        } else {
+            // With a specifier, a template may name any instance.
             names += ["electd-leader@%", "electd-follower@%", "/electd@%i-switch/"]
         }
         return files.texts.contains { unit, text in

@@ -118,7 +118,7 @@ final class DemandTests {
         arguments: [
             "/etc/systemd/system/a.service", "/run/systemd/system/a.service.d/b.conf",
             "/usr/lib/systemd/system/a@.service", "/run/systemd/generator.late/a.service",
-            "/etc/systemd/system/electd-backup.service",
+            "/etc/systemd/system/electd-backup.service", "/run/systemd/transient/a.service",
         ]
     )
     func newFile(path: String) throws {
@@ -132,6 +132,7 @@ final class DemandTests {
         "a line counts only for the clusters that it can mean",
         arguments: [
             ("After=electd-follower.target", true, false),
+            ("Requires=electd-address@10.0.0.1-24.service", true, false),
             ("EnvironmentFile=/run/electd-switch/leader.env", true, false),
             ("ConditionPathExists=%t/electd@web-switch/permitted", false, true),
             ("PartOf=electd-leader@%i.target", false, true),
