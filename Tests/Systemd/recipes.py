@@ -216,6 +216,7 @@ def redis_with_promotion():
 def worker_with_a_fence():
     """the worker moves to the only host where its service is left, and a write with the old epoch is rejected"""
     redis(fleet.client, "config", "set", "bind", "*", "protected-mode", "no")
+    everywhere("systemctl disable --now job")
     follow("A worker", fleet.machines)
     leader = all_ready()
     epoch = page(leader).epoch
