@@ -88,7 +88,7 @@ class Workshop:
         wanted = {Path("Package.swift"): self._manifest()}
         # The golden tests compare their files with the releases that it names.
         wanted[Path("CHANGELOG.md")] = (self.root / "CHANGELOG.md").read_bytes()
-        for part in ("Sources", "Tests", "Benchmarks"):
+        for part in ("Sources", "Tests", "Benchmarks", "Packaging/systemd"):
             for path in (self.root / part).rglob("*"):
                 if path.is_file() and "__pycache__" not in path.parts:
                     wanted[path.relative_to(self.root)] = path.read_bytes()
