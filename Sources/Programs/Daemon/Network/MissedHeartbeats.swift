@@ -47,11 +47,11 @@ extension Node {
         network.expect(node, at: now + clusterSettings.heartbeat)
     }
 
-    /// Of the observers, only the first three call a missing voter, because hundreds of handshakes would
-    /// delay one that has only stalled.
+    /// Of the observers that are up, only the first three call a missing voter, because hundreds of
+    /// handshakes would delay one that has only stalled.
     private func callsMissingVoters(under decree: Decree) -> Bool {
         if decree.quorum.contains(me) { return true }
-        let observers = decree.state.members.lazy.filter { !$0.role.votes }
+        let observers = decree.state.members.lazy.filter { !$0.role.votes && $0.isUp }
         return observers.prefix(3).map(\.id).contains(me)
     }
 
