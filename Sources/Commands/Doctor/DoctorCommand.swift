@@ -101,7 +101,8 @@ struct DaemonSnapshot {
         timing = try daemon.read { electd throws(ClientError) in try electd.timing() }
         diagnosis.addBrokenPaths(in: status, foundBy: hosts)
         diagnosis.addSecondCopies(among: status.unattachedUnits) { unit in
-            HostProbe.property("ActiveState", of: unit) == ["active"]
+            let state: String? = HostProbe.property("ActiveState", of: unit)?.first
+            return ["active", "activating", "reloading", "deactivating"].contains(state)
         }
     }
 
