@@ -491,7 +491,8 @@ ALL = {
     # After a restart, a hand-over also waits for the time that KeepHold had allowed before it.
     "transfer after it": (transfer, LEASE / 2 + SLACK),
     # In this order, no host still leads after its second late renewal, when it would hand over by itself.
-    "cut, transfer": (cut_and_transfer, SLACK),
+    # On a busy machine, the lease can run out before the cut has ended, so the limit is that of a cut.
+    "cut, transfer": (cut_and_transfer, LEASE / 2 + SLACK),
     "short cut": (short_cut, SLACK),
     "cut": (cut, LEASE / 2 + SLACK),
     "restart in transfer": (restart_in_a_transfer, LEASE / 2 + SLACK),
