@@ -47,6 +47,10 @@ package struct AddCommand: ParsableCommand {
     }
 }
 
+private let lockOfRemovedMember: String =
+    "A member that holds a lock is removed only with --force, which frees the lock even if its "
+    + "work is still running."
+
 /// `electctl remove` ends a membership from any other host, for example that of a dead one.
 package struct RemoveCommand: ParsableCommand {
     package static let configuration = CommandConfiguration(
@@ -55,7 +59,7 @@ package struct RemoveCommand: ParsableCommand {
         discussion: """
             The same decree gives its vote to a member that waits, and names a successor if it leads. \
             electd on the removed host exits with status 77. An ephemeral member that does not run now \
-            joins again at its next start.
+            joins again at its next start. \(lockOfRemovedMember)
             """
     )
 
@@ -80,8 +84,10 @@ package struct ReplaceCommand: ParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "replace",
         abstract: "Replace one member by another, in a single step.",
-        discussion:
-            "The new member gets the role and the priority of the old one, which is removed."
+        discussion: """
+            The new member gets the role and the priority of the old one, which is removed. \
+            \(lockOfRemovedMember)
+            """
     )
 
     @Argument(help: "The member to remove.", completion: memberCompletion())
