@@ -6,6 +6,7 @@ import Config
 import Control
 import ElectClient
 import ElectTypes
+import JobRules
 import Linux
 
 /// Checks everything that a lease depends on. If electd does not run, the doctor checks what it
@@ -101,8 +102,10 @@ struct DaemonSnapshot {
         timing = try daemon.read { electd throws(ClientError) in try electd.timing() }
         diagnosis.addBrokenPaths(in: status, foundBy: hosts)
         diagnosis.addSecondCopies(among: status.unattachedUnits) { unit in
-            let state: String? = HostProbe.property("ActiveState", of: unit)?.first
-            return ["active", "activating", "reloading", "deactivating"].contains(state)
+            guard let state = HostProbe.property("ActiveState", of: unit)?.first else {
+                return false
+            }
+            return !ActiveState(state).isDown
         }
     }
 
