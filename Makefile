@@ -119,7 +119,7 @@ install: ## install what `make build` has built; as root, or DESTDIR=; PARTS="el
 	@work=$$(mktemp -d) && trap 'rm -rf "$$work"' EXIT && Packaging/stage.sh "$$work/stage" && \
 		"$$work/stage/install.sh" $(PARTS)
 
-clean: ## remove what was built, except the previous release's package in dist/old
+clean: ## remove what was built, except the previous release's packages in dist/old
 	rm -rf .build .build-* HTTP/.build $(VENV) $(filter-out dist/old,$(wildcard dist/*))
 
 help-all: ## list all targets, measurements and long runs
@@ -240,7 +240,7 @@ bus-recordings: root deb $(VENV)/ready ## record again the traffic of systemd 25
 	@$(PYTHON) -m pip install --quiet jeepney==0.9.0
 	for suite in bookworm trixie; do ELECTD_LAB_SUITE=$$suite $(PYTHON) Tests/Runs/record_bus.py || exit 1; done
 
-old-release: needs ## the package of the previous release into dist/old/, to test upgrades
+old-release: needs ## the packages of the previous release into dist/old/, to test upgrades
 	Packaging/old-release.sh
 
 include Benchmarks/targets.mk Tests/Runs/targets.mk

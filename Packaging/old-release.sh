@@ -1,8 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 #
-# Builds the package of the previous release from its commit, into dist/old/COMMIT/, unless it is there already, and
-# prints its path.
+# Builds the packages and the tar file of the previous release from its commit, into dist/old/COMMIT/, unless they are
+# there already, and prints the path of the Debian package.
 set -eu
 cd "$(dirname "$0")/.."
 
@@ -17,12 +17,13 @@ build() { # COMMIT
     [ -d "$tree" ] || git clone --quiet --no-checkout . "$tree"
     git -C "$tree" checkout --quiet --detach "$1"
     # The release's own Makefile knows its programs and compiler flags. The caller's variables must not override them.
-    # Only the daemon's package is kept, so any program can stand in for the simulator, which takes minutes to build.
-    MAKEFLAGS='' make -C "$tree" --eval='release-electsim: release-electctl; cp /bin/true .build/release/electsim' deb
+    # Only the daemon's packages are used, so any program can stand in for the simulator, which takes minutes to build.
+    MAKEFLAGS='' make -C "$tree" --eval='release-electsim: release-electctl; cp /bin/true .build/release/electsim' \
+        deb rpm tar
     mkdir -p "dist/old/$1"
-    mv "$tree"/dist/electd_*.deb "dist/old/$1/"
+    mv "$tree"/dist/electd_*.deb "$tree"/dist/electd-[0-9]*.rpm "$tree"/dist/electd-*.tar.gz "dist/old/$1/"
 }
 
-ls "dist/old/$release"/electd_*.deb >/dev/null 2>&1 || build "$release" >&2
+ls "dist/old/$release"/electd-*.tar.gz >/dev/null 2>&1 || build "$release" >&2
 ls "dist/old/$release"/electd_*.deb
 rm -rf "$tree"

@@ -8,6 +8,7 @@ import subprocess
 import pytest
 
 from harness.paths import ROOT
+from harness.releases import previous_package
 from harness.systemd.fleet import DIST, fleet, status
 from harness.systemd.setting_up import become, follow_readme, fresh_hosts, job_began_once, readme_hosts, serves
 from harness.systemd.units import edit, invocations, own_processes, write_own_unit
@@ -122,6 +123,38 @@ def installed_from_the_rpm():
     install = f"{command} {options}"
     upgrade = install.replace("--install", "--reinstall")
     whole_life(newest("electd-[0-9]*.rpm", "rpm"), install, upgrade, "rpm --erase electd")
+
+
+@pytest.mark.case
+@pytest.mark.machines("bare")
+@pytest.mark.parametrize("kind", ["tar", "rpm"])
+def upgraded_and_downgraded(kind):
+    """an upgrade from the previous release keeps the job's process and lets a witness's helpers sleep; a downgrade works"""
+    pattern, install, _ = KINDS[kind]
+    replace = install.replace("--install", "--upgrade --oldpackage")
+    db1, db2, witness = fresh_hosts(previous_package(pattern), install)
+    follow_readme(witness=True)
+    job = does(db1, "systemctl show -P MainPID one-job").stdout
+    for machine in (witness, db2, db1):
+        does(machine, "mkdir new")
+        shutil.copy(newest(pattern, kind), machine.root / "root/new")
+        done = does(machine, f"cd new; {replace}; electctl wait-ready --timeout 1min")
+        assert not re.search("(?i)error|failed", done.stdout + done.stderr), done
+        serves([db1])
+    assert does(db1, "systemctl show -P MainPID one-job").stdout == job
+    job_began_once(db1)
+    eventually("only the daemon runs on the witness", lambda: own_processes(witness) == [("electd", "electd")])
+    does(db1, "electctl transfer --verify db2")
+    serves([db2])
+
+    for machine in (witness, db1, db2):
+        does(machine, "electctl ok-to-stop --wait --timeout 1min; systemctl stop electd")
+        does(machine, f"{replace}; systemctl start electd; electctl wait-leader")
+        eventually("the helpers run again", lambda one=machine: len(invocations(one)) == 3)
+        does(machine, "test ! -e /usr/libexec/electd/find-job.sh; systemctl is-system-running")
+    serves([db1])
+    does(db1, "electctl transfer --verify db2")
+    serves([db2])
 
 
 def copy_files(machine, *kinds):

@@ -14,8 +14,8 @@ from harness.paths import ROOT
 PREVIOUS = (ROOT / "Packaging/previous-release.txt").read_text().strip()
 
 
-def previous_package():
-    packages = sorted((ROOT / "dist/old" / PREVIOUS).glob("electd_*.deb"))
+def previous_package(pattern="electd_*.deb"):
+    packages = sorted((ROOT / "dist/old" / PREVIOUS).glob(pattern))
     if not packages:
         pytest.skip(f"there is no package of {PREVIOUS}; run 'make old-release'")
     return packages[-1]
