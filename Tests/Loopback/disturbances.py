@@ -70,7 +70,7 @@ def callers_that_never_read_delay_nobody(host):
 @pytest.mark.case
 def deleted_files_are_reported(host):
     """the journal says what to do about each, and a restart brings them back"""
-    page = host.runtime / "lease"
+    page, epoch = host.runtime / "lease", host.page().epoch
     host.socket.unlink()
     page.unlink()
     kept = host.state.rename(host.directory / "kept")
@@ -81,4 +81,4 @@ def deleted_files_are_reported(host):
     host.send(signal.SIGUSR1)
     assert host.ended() == 0
     host.start()
-    assert does(host, "wait-leader") == "n1" and page.exists()
+    assert does(host, "wait-leader") == "n1" and host.page().epoch >= epoch

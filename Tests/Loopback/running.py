@@ -124,10 +124,12 @@ def command_moves_with_the_leadership():
         second = cluster.agreed(cluster.others(first), above=epoch)
         prints(runs[second], f"{second.name} {second.page().epoch} test")
         (third,) = cluster.others(first, second)
-        for host in (third, second):
+        ended = 128 + signal.SIGTERM
+        # A `run` that has no command yet may die of the signal itself.
+        for host, statuses in ((third, (ended, -signal.SIGTERM)), (second, (ended,))):
             assert runs[host].poll() is None
             runs[host].terminate()
-            assert result(runs[host])[0] in (128 + signal.SIGTERM, -signal.SIGTERM)
+            assert result(runs[host])[0] in statuses
 
 
 @pytest.mark.case

@@ -67,7 +67,7 @@ def logins_survive() -> None:
     with installed(files, starts=False) as leader:
         leader.run("systemd-run", "su", "root", "-c", "sleep 703", check=True)
         for unit in ("terminal", "server"):
-            doctor_says(leader, f"processes of {unit}.service leave its control group (a login session)")
+            doctor_says(leader, f"unit-escapes: processes of {unit}.service leave its control group (a login session)")
         prints(leader, "pgrep -cfx 'sleep 70[123]'", "3")
         transferred(leader)
         assert leader.run("pgrep", "-cfx", "sleep 70[123]").stdout == "3\n", "a session was ended"
