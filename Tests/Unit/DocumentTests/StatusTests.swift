@@ -97,14 +97,28 @@ struct StatusTests {
         return status
     }
 
-    @Test("each key of status.json has its row")
+    /// The keys that have an entry in the list above a type of the interface.
+    private func explainedKeys(ofType name: String) throws -> Set<String> {
+        let lines = try Page("Sources/API/Control/io.electd.varlink").lines
+        let declaration = lines.firstIndex { $0.hasPrefix("type \(name) (") }
+        let end = try #require(declaration, "no type '\(name)'")
+        let comment = lines[..<end].reversed().prefix { $0.hasPrefix("#") }
+        let mark = "# - `"
+        let entries = comment.filter { $0.hasPrefix(mark) }
+        return Set(entries.map { String($0.dropFirst(mark.count).prefix { $0 != "`" }) })
+    }
+
+    @Test("each key of status.json is explained either in the manual or in the interface")
     func json() throws {
-        expectSame(page: try manual.keys(of: "status"), code: try keys(status))
+        let usual = try manual.keys(of: "status")
+        let rare = try explainedKeys(ofType: "Status")
+        #expect(usual.isDisjoint(with: rare))
+        expectSame(page: usual.union(rare), code: try keys(status))
         let quorum = try #require(try object(status)["quorum"] as? [String: Any])
         expectSame(page: try manual.keys(of: "quorum"), code: quorum.keys)
         expectSame(page: try manual.keys(of: "members"), code: try keys(member))
         expectSame(page: try manual.keys(of: "job"), code: try keys(job))
-        expectSame(page: try manual.keys(of: "outage"), code: try keys(outage))
+        expectSame(page: try explainedKeys(ofType: "Outage"), code: try keys(outage))
     }
 
     @Test("the decoder reads each key of status.json")
