@@ -8,10 +8,10 @@ import Testing
 @Suite("how long a voter that shuts down keeps voting")
 struct ShutdownWaitTests {
     @Test(
-        "briefly for a running job, up to HoldLimit= for a stopping one, and otherwise not at all",
+        "up to HoldLimit= for a stopping job, briefly for any other, and not at all on the leader",
         arguments: [
-            (.running, 750), (.stopping, 5_000), (JobState.Kind.none, 0), (.off, 0), (.failed, 0),
-            (.unknown, 0), (nil, 0),
+            (.stopping, 5_000), (.running, 750), (.starting, 750), (.failed, 750), (.stopped, 750),
+            (nil, 0),
         ] as [(JobState.Kind?, Int64)]
     )
     func length(job: JobState.Kind?, milliseconds: Int64) {

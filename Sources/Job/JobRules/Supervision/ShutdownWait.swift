@@ -10,8 +10,8 @@ package import JobTypes
 /// electd-switch, so that process waits. It has reported this host as unready by then, so the
 /// leadership does not come here.
 package struct ShutdownWait {
-    /// How much later the leader's shutdown may begin. Every reboot of a voter takes this much longer
-    /// while a job runs.
+    /// How much later the leader's shutdown may begin. Every reboot of a voter takes this much longer,
+    /// whatever the job's state, because a part of a failed or stopped job may still be working.
     private static let skew = TimeSpan.milliseconds(750)
 
     private let holdLimit: TimeSpan
@@ -19,10 +19,10 @@ package struct ShutdownWait {
 
     package init(holdLimit: TimeSpan) { self.holdLimit = holdLimit }
 
-    /// - Parameter job: The state of the job; nil unless this host is a voter and another one leads.
+    /// - Parameter job: The state of the job; nil if this host leads, or is no voter.
     package mutating func keepsVoting(for job: JobState.Kind?, at now: Instant) -> Bool {
         let waited: TimeSpan = now - (since ?? now)
         since = since ?? now
-        return waited < holdLimit && (job == .stopping || (job == .running && waited < Self.skew))
+        return waited < holdLimit && (job == .stopping || (job != nil && waited < Self.skew))
     }
 }

@@ -58,7 +58,7 @@ struct LeaseWatch: ~Copyable {
         nextQueryAt = .now() + .milliseconds(50)
     }
 
-    /// Asks electd for the state of the job; nil unless this host is a voter and another one leads.
+    /// Asks electd for the state of the job; nil if this host leads, or is no voter.
     func jobOfFollowedLeader() -> JobState.Kind? {
         guard var electd = try? Electd(socket: RuntimeFile.socket.path(in: runtime)) else {
             return nil
