@@ -27,11 +27,6 @@ extension HostReport {
         !programs.allSatisfy(other.programs.contains)
     }
 
-    /// A host that has another program instead does not count, because a release may rename one.
-    func hasOnlySomePrograms(of other: HostReport) -> Bool {
-        other.hasProgram(missingOn: self) && !hasProgram(missingOn: other)
-    }
-
     /// Whether one of these permanent programs is not waiting on the host.
     func lacksAny(of names: [String]) -> Bool {
         !names.allSatisfy { name in programs.contains { $0.name == name } }

@@ -312,6 +312,10 @@ def ok_to_stop(site):
     for program in programs[1:]:
         program.stop()
     assert "lacks a program" in does(site.first, "ok-to-stop", status=3)
+    for host in site.standbys:
+        site.start(host, "other")
+    site.stays(1)
+    assert "lacks a program" in does(site.first, "ok-to-stop", status=3), "another program is no substitute"
 
 
 # The leadership must stay.

@@ -84,12 +84,4 @@ import Testing
         #expect(rank(of: view.b, after: view.a) == 1 && rank(of: view.c, after: view.a) == 0)
         #expect(rank(of: view.b, after: view.c) == 0, "nobody waits for the leader that has failed")
     }
-
-    @Test("a host with another program instead does not lack the leader's")
-    func renamed() {
-        #expect(hosts.a.hasOnlySomePrograms(of: hosts.c))
-        #expect(
-            !hosts.b.hasOnlySomePrograms(of: hosts.c) && !hosts.c.hasOnlySomePrograms(of: hosts.c)
-        )
-    }
 }
