@@ -56,6 +56,18 @@ def su_ends_with_its_unit(form: str) -> None:
 
 
 @pytest.mark.case
+@pytest.mark.parametrize("form", ["daemon-of-script", "daemon-of-command"])
+def unseen_su_is_reported(form: str) -> None:
+    """if su exits before electd-switch has seen it, the doctor says that its daemon can run on two hosts"""
+    unit, script = STARTS[form]
+    with installed({"app.service": unit + INSTALL, SCRIPT: script}, starts=False) as leader:
+        wait_until_ticking(leader, "work")
+        send = "systemctl kill --kill-whom=main electd-switch --signal"
+        everywhere(f"{send} STOP; systemctl restart app; {send} CONT", [leader])
+        doctor_says(leader, "app.service leave its control group (a login session, which began during its start)")
+
+
+@pytest.mark.case
 def logins_survive() -> None:
     """a session with a terminal, one of a login server, and the su of another service outlast the leadership"""
     files = {

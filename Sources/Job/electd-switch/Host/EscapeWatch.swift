@@ -12,7 +12,8 @@ import Linux
 /// - A scope consists of children of the unit's processes, as after `podman run` or `su`. A container,
 ///   or one of the `SuSessions`, is ended with the unit. Any other scope may be somebody's login session.
 /// - A process of the unit is a client that has asked an engine such as Docker to run a container.
-/// - A container appeared while a oneshot was starting, as with `docker compose up -d` in a script.
+/// - A container appeared while a oneshot was starting, as with `docker compose up -d` in a script. So
+///   did a session whose `su` has exited too soon to be seen; such a unit may also be forking.
 struct EscapeWatch {
     /// The unit that has created a scope. If `isProved` is false, the only evidence is that the
     /// scope appeared while the unit was starting.
@@ -65,8 +66,10 @@ struct EscapeWatch {
         let deadline = Instant.now() + Self.timeForOldScopes
         for scope in present where scopes[scope] == nil {
             if newScopes[scope] == nil, .now() > deadline { continue }
-            let starting = newScopes[scope]?.filter {
-                seen.set[$0].isOneshot && seen.set[$0].remainsAfterExit
+            let starting = newScopes[scope]?.filter { unit in
+                let facts: UnitFacts = seen.set[unit]
+                return (facts.isOneshot && facts.remainsAfterExit)
+                    || (facts.isForking && scope.isLoginSession)
             }
             let suspect = starting?.intersection(seen.set.leader.units).min()
             let origin = Self.origin(of: scope, owners: owners, suspect: suspect)
@@ -126,8 +129,10 @@ struct EscapeWatch {
     private static func origin(of scope: UnitName, owners: [pid_t: UnitName], suspect: UnitName?)
         -> Origin?
     {
-        let suspected =
-            scope.isContainerScope ? suspect.map { Origin(unit: $0, isProved: false) } : nil
+        let suspected: Origin? = suspect.flatMap { unit in
+            scope.isContainerScope || SuSessions.isAbandoned(scope)
+                ? Origin(unit: unit, isProved: false) : nil
+        }
         guard !owners.isEmpty else { return suspected }
         let group = ControlGroups(of: [scope])
         if case let processes = group.processes, processes.count > processesOfScope {
@@ -146,6 +151,7 @@ struct EscapeWatch {
         }
         if scope.isContainerScope { return suspected }
         return parents.compactMap { $0 }.min().map { Origin(unit: $0, isProved: true) }
+            ?? suspected
     }
 
     private static func ancestors(of process: pid_t) -> some Sequence<pid_t> {

@@ -23,6 +23,17 @@ struct SuSessions {
         }
     }
 
+    /// Whether the scope is a login session that has outlived the process which opened it.
+    static func isAbandoned(_ scope: UnitName) -> Bool {
+        let id: Substring = scope.stem.trimmingPrefix("session-")
+        guard scope.isLoginSession, let state = contents(of: "/run/systemd/sessions/\(id)") else {
+            return false
+        }
+        let processes: [pid_t] = ControlGroups(of: [scope]).processes
+        let lines: [Substring] = state.split(separator: "\n")
+        return !processes.isEmpty && !processes.contains { lines.contains("LEADER=\($0)") }
+    }
+
     /// - Parameter stat: The text of proc_pid_stat(5), in which the terminal is the fifth field after
     ///   the name.
     static func hasTerminal(stat: String) -> Bool {
