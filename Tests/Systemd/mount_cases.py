@@ -26,20 +26,23 @@ MOUNT = "srv-data.mount"
 ATTACHED = "electd-leader.target.d/data.conf"
 # This kind of file system takes a second to mount, and fails while /run/absent exists.
 SLOW = '#!/bin/sh\nsleep 1; [ ! -e /run/absent ] && exec mount --bind "$1" "$2"\n'
+# Covers /srv/data for 15 s with a file system whose server answers no request.
+HUNG_SERVER = """mknod /root/fuse c 10 229; exec 3<>/root/fuse
+mount -ic -t fuse -o fd=3,rootmode=40000,user_id=0,group_id=0 hung /srv/data; sleep 15"""
 CRASH = "umount /srv/data; systemctl kill --signal=KILL app"
 WRITER = f"[Service]\nExecStart=sh -c 'while echo >>/srv/data/records; do sleep 0.1; done'\n{INSTALL}"
 
 
-def disk(options: str = "noauto") -> dict[str, str]:
+def disk(options: str = "noauto", kind: str = "slow") -> dict[str, str]:
     """Prepares a disk for /srv/data on each machine, and returns its fstab."""
     for machine in fleet.machines:
-        machine.write("/usr/sbin/mount.slow", SLOW, mode=0o755)
+        machine.write(f"/usr/sbin/mount.{kind}", SLOW, mode=0o755)
     everywhere("mkdir -p /srv/disk /srv/data")
-    return {"/etc/fstab": f"/srv/disk /srv/data slow {options} 0 0\n"}
+    return {"/etc/fstab": f"/srv/disk /srv/data {kind} {options} 0 0\n"}
 
 
-def attached_disk(options: str = "noauto") -> dict[str, str]:
-    return disk(options) | {ATTACHED: example("electd-switch.8", "# systemctl edit electd-leader")}
+def attached_disk(options: str = "noauto", kind: str = "slow") -> dict[str, str]:
+    return disk(options, kind) | {ATTACHED: example("electd-switch.8", "# systemctl edit electd-leader")}
 
 
 def wait_for_record(machine: Machine, name: str = "records") -> None:
@@ -63,10 +66,11 @@ def wait_for_job(machine: Machine, state: str, unit: str | None = None) -> dict:
 
 
 @pytest.mark.case
-@pytest.mark.parametrize("way", ["wants", "fstab"])
+@pytest.mark.parametrize("way", ["wants", "fstab", "network"])
 def services_wait_for_the_disk(way: str) -> None:
     """a daemon and a timer's oneshot wait for a slow or absent disk, but not for a disabled one"""
-    files = attached_disk() if way == "wants" else disk("x-systemd.wanted-by=electd-leader.target")
+    kind = "sshfs" if way == "network" else "slow"
+    files = disk("x-systemd.wanted-by=electd-leader.target") if way == "fstab" else attached_disk(kind=kind)
     files |= {
         "app.service": WRITER,
         "report.timer": f"[Timer]\nOnBootSec=1ms\nOnCalendar=*:*:*\nAccuracySec=1ms\n{INSTALL}",
@@ -137,6 +141,22 @@ def services_follow_the_mount() -> None:
             prints(leader, "wc -l </srv/disk/starts", str(len(before) + 1))
             wait_for_job(leader, "running")
     assert_nothing_beside_the_disk()
+
+
+@pytest.mark.case
+def file_server_hangs() -> None:
+    """systemd still starts a leader service, on the leader and on a follower, while a network file system hangs"""
+    app = f"[Service]\nExecStart=sleep infinity\n{INSTALL}"
+    with installed(attached_disk(kind="sshfs") | {"app.service": app}, starts=False) as leader:
+        runs_on(leader, "app.service")
+        everywhere(f"systemctl stop {MOUNT}; systemctl start {MOUNT}", [leader])
+        runs_on(leader, "app.service")
+        server = leader.start("sh", "-ec", HUNG_SERVER)
+        prints(leader, "cat /proc/1/mountinfo", "fuse hung")
+        everywhere("timeout 5 systemctl restart app")
+        runs_on(leader, "app.service")
+        assert server.poll() is None, "the file system has stopped hanging too soon"
+        server.wait()
 
 
 @pytest.mark.case

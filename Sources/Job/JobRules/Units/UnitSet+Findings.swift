@@ -151,8 +151,9 @@ extension UnitSet {
         let dependent = search(from: [mount]) { needed in
             group.units.filter { unit in
                 let facts: UnitFacts = self[unit]
+                let ensured: [UnitName] = facts.requires + facts.assertedMounts
                 return facts.after.contains(needed)
-                    && (facts.requires + facts.assertedMounts).contains(needed)
+                    && (ensured.contains(needed) || ensured.contains(needed.automount))
             }
         }
         return group.units.filter { unit in

@@ -20,13 +20,6 @@ struct RequiredMounts {
         var isOnDemand: Bool
     }
 
-    /// The types that several hosts may mount at once. `_netdev` is no such sign, because ext4 on an
-    /// iSCSI disk has it too.
-    private static let networkTypes: Set<Substring> = [
-        "9p", "afs", "beegfs", "ceph", "cifs", "davfs", "fuse", "gfs", "gfs2", "glusterfs", "gpfs",
-        "lustre", "ncp", "ncpfs", "nfs", "nfs4", "ocfs2", "orangefs", "pvfs2", "smb3", "smbfs",
-        "sshfs", "virtiofs",
-    ]
     /// The settings for which systemd requires the mounts of a path, each with the directory to which
     /// the path is relative; see "Implicit Dependencies" in systemd.exec(5) and its siblings.
     private static let pathSettings: [String: String] = [
@@ -45,9 +38,7 @@ struct RequiredMounts {
     init(_ files: UnitFiles) {
         self.files = files
         candidates = files.mounts.filter { mount, definition in
-            let type: Substring = definition.type.prefix { $0 != "." }
-            return definition.isOnDemand && !files.hasAutomount(mount)
-                && !Self.networkTypes.contains(type)
+            definition.isOnDemand && !files.hasAutomount(mount) && !files.isOnNetwork(mount)
         }.keys.sorted()
     }
 
