@@ -16,7 +16,7 @@ public enum UnreadyReason: Hashable, Sendable {
     case shutdown
     case other(String)
 
-    /// electd-status(5) has the meaning of each word.
+    /// io.electd.varlink has the meaning of each word.
     package enum Code: String, CaseIterable, Sendable {
         case unit, link, command, program
         case noResult = "no-result"

@@ -4,7 +4,7 @@ package import JobTypes
 
 /// One reason why a host is not ready, with a code for programs beside the sentence for people.
 public struct UnreadyCause: Hashable, Sendable, Decodable, JSONWritable {
-    /// A stable code such as `command` or `recovering`; electd-status(5) lists them.
+    /// A stable code such as `command` or `recovering`; io.electd.varlink lists them.
     public var code: String
     public var text: String
 
