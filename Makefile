@@ -196,7 +196,7 @@ fuzz: ## test the daemon's parsers with generated input; TIME=60 seconds in all
 	@Packaging/need.sh $(BUILD_NEEDS)
 	@TIME=$(or $(TIME),60) Tests/Search/Fuzz/run.sh
 
-sanitize: ## run the Swift tests with the address and the thread sanitizer (hours)
+sanitize: $(VENV)/ready ## run the Swift tests and real daemons with the address and the thread sanitizer (hours)
 	@Packaging/need.sh $(BUILD_NEEDS)
 	@Tests/Search/Sanitizers/run.sh
 

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Runs the Swift tests with the address sanitizer, and those of code with several threads with the thread sanitizer.
-# The sanitizers also watch the daemons and commands that the tests start.
+# The sanitizers also watch the daemons and commands that these tests start, and those of some Python cases.
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 
@@ -14,6 +14,9 @@ test_with() { # SANITIZER
     # Sanitized daemons are so slow that suites side by side would starve each other.
     # The address sanitizer makes the long simulations take about five times as long.
     BESIDE=1 SLOWER=5 BUILD=.build-$1 Tests/run.sh long
+    # These cases need no library that was built without the sanitizer.
+    ELECTD_PROGRAMS=$PWD/.build-$1/debug Tests/Harness/pytest.sh "sanitized-$1" \
+        Tests/Loopback/{disk_copies,disturbances,joining,lost_majority,reloading,restarts,running}.py
 }
 
 # XCTest does not free its memory. Swift 6.3 reads one byte too many where `#expect` compares an optional number.
