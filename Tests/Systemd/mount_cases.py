@@ -31,6 +31,10 @@ HUNG_SERVER = """mknod /root/fuse c 10 229; exec 3<>/root/fuse
 mount -ic -t fuse -o fd=3,rootmode=40000,user_id=0,group_id=0 hung /srv/data; sleep 15"""
 CRASH = "umount /srv/data; systemctl kill --signal=KILL app"
 WRITER = f"[Service]\nExecStart=sh -c 'while echo >>/srv/data/records; do sleep 0.1; done'\n{INSTALL}"
+REPORTS = {
+    "report.timer": f"[Timer]\nOnBootSec=1ms\nOnCalendar=*:*:*\nAccuracySec=1ms\n{INSTALL}",
+    "report.service": "[Service]\nType=oneshot\nExecStart=sh -c 'echo >>/srv/data/reports'\n",
+}
 
 
 def disk(options: str = "noauto", kind: str = "slow") -> dict[str, str]:
@@ -66,16 +70,11 @@ def wait_for_job(machine: Machine, state: str, unit: str | None = None) -> dict:
 
 
 @pytest.mark.case
-@pytest.mark.parametrize("way", ["wants", "fstab", "network"])
+@pytest.mark.parametrize("way", ["wants", "fstab"])
 def services_wait_for_the_disk(way: str) -> None:
     """a daemon and a timer's oneshot wait for a slow or absent disk, but not for a disabled one"""
-    kind = "sshfs" if way == "network" else "slow"
-    files = disk("x-systemd.wanted-by=electd-leader.target") if way == "fstab" else attached_disk(kind=kind)
-    files |= {
-        "app.service": WRITER,
-        "report.timer": f"[Timer]\nOnBootSec=1ms\nOnCalendar=*:*:*\nAccuracySec=1ms\n{INSTALL}",
-        "report.service": "[Service]\nType=oneshot\nExecStart=sh -c 'echo >>/srv/data/reports'\n",
-    }
+    files = attached_disk() if way == "wants" else disk("x-systemd.wanted-by=electd-leader.target")
+    files |= {"app.service": WRITER} | REPORTS
     for machine in fleet.machines:
         machine.write("/etc/systemd/system/old.mount", f"[Mount]\nWhat=/gone\nWhere=/old\nType=ext4\n{INSTALL}")
     with installed(files, starts=False) as leader:
@@ -157,6 +156,21 @@ def file_server_hangs() -> None:
         runs_on(leader, "app.service")
         assert server.poll() is None, "the file system has stopped hanging too soon"
         server.wait()
+
+
+@pytest.mark.case
+def job_leaves_an_unreachable_file_server() -> None:
+    """the job moves if a network file system fails, even if a timer keeps asking for it again"""
+    files = attached_disk(kind="sshfs") | {"app.service": WRITER} | REPORTS
+    with installed(files, switch="MoveAfter=5s", starts=False) as leader:
+        wait_for_record(leader)
+        fleet.others(leader)[0].run("touch", "/run/absent", check=True)
+        heir = transferred(leader)
+        wait_for_job(heir, "starting", MOUNT)
+        wait_for_job(heir, "running")
+        assert fleet.agreed() is not heir
+        wait_for_record(fleet.agreed(), "reports")
+    assert_nothing_beside_the_disk()
 
 
 @pytest.mark.case
