@@ -19,4 +19,5 @@ def report(epoch):
     os.write(1, b"overrun %d\n" % epoch)
 
 
-electd.lead(work, program="app-Python", on_overrun=report if "PROBE_CALLBACK" in os.environ else None)
+program = "app-Python" + os.environ.get("PROBE_SUFFIX", "")
+electd.lead(work, program=program, on_overrun=report if "PROBE_CALLBACK" in os.environ else None)
