@@ -315,6 +315,7 @@ def old_systemctl_meets_masked_helpers():
     install_from(db1, "tar")
     does(db1, "systemctl mask electd-switch electd-guard")
     does(db1, "electctl create prod-db; electctl --instance web create --port 7379")
+    eventually("only the daemons run", lambda: own_processes(db1) == [("electd", "electd"), ("electd@web", "electd")])
     edit(db1, "electd-leader@web.target", "[Unit]\nWants=one-job.service\n")
     eventually("the guard runs", lambda: db1.is_active("electd-guard@web"))
     # Unlike a stopped unit, a failed one matches a pattern such as electd-guard@*.service.
