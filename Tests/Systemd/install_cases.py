@@ -129,7 +129,7 @@ def installed_from_the_rpm():
 @pytest.mark.machines("bare")
 @pytest.mark.parametrize("kind", ["tar", "rpm"])
 def upgraded_and_downgraded(kind):
-    """an upgrade from the previous release keeps the job's process and lets a witness's helpers sleep; a downgrade works"""
+    """an upgrade keeps the job's process and lets a witness's helpers sleep, and the downgrade works too"""
     pattern, install, _ = KINDS[kind]
     replace = install.replace("--install", "--upgrade --oldpackage")
     db1, db2, witness = fresh_hosts(previous_package(pattern), install)
