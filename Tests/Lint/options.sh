@@ -6,8 +6,10 @@
 set -eu
 cd "$(dirname "$0")/../.."
 
-# Files with a main function are started directly, and keep the caller's environment.
-options=$(git grep -L __main__ -- 'Tests/*.py' | xargs sed -n 's/.*environ\.get("\([A-Z_]*\)".*/\1/p' | sort -u)
+# Files with a main function are started directly, and keep the caller's environment. The programs that a case
+# starts get their variables from that case.
+options=$(git grep -L __main__ -- 'Tests/*.py' ':!Tests/Harness/Programs' |
+    xargs sed -n 's/.*environ\.get("\([A-Z_]*\)".*/\1/p' | sort -u)
 
 status=0
 for option in $options; do
