@@ -63,7 +63,7 @@ def services_have_the_documented_users():
 
 @pytest.mark.case
 def application_follows_the_readme():
-    """README's group opens the socket, and a program that dies moves"""
+    """README's group opens the socket, and Program= moves a program that dies, although the leader has units"""
     machines = readme_hosts()
     follow_readme()
     db1 = machines[0]
@@ -77,8 +77,12 @@ def application_follows_the_readme():
         machine.write("/etc/systemd/system/readme-app.service", unit)
         machine.run("systemctl", "start", "readme-app", check=True)
     eventually("the program works on the leader", lambda: working() == [db1])
-    db1.run("systemctl", "kill", "--signal=KILL", "readme-app")
-    eventually("the program has moved", lambda: working() in ([other] for other in fleet.others(db1)))
+    for machine in machines:
+        machine.run("tee", "-a", "/etc/electd/electd.conf", given="[Ready]\nProgram=run\n", check=True)
+        machine.run("systemctl", "reload", "electd", check=True)
+    first = eventually("the program works", working)[0]
+    first.run("systemctl", "kill", "--signal=KILL", "readme-app")
+    eventually("the program has moved", lambda: working() in ([other] for other in fleet.others(first)))
 
 
 @pytest.mark.case
