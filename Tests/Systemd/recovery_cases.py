@@ -80,6 +80,8 @@ def lose_majority(h1, h2, h3, watch):
 def gives_way(machine, to="h1"):
     eventually(f"{machine.name} stops", lambda: machine.show("electd", "ExecMainStatus")["ExecMainStatus"] == "77", 30)
     assert (machine.root / "var/lib/electd/record").exists(), "the record is gone"
+    # Until systemd has closed the socket, it accepts a call that nobody will answer.
+    eventually("the socket is closed", lambda: not machine.is_active("electd.socket"))
     said = electctl(machine, "status", code=69)
     assert f"run 'electctl token' on {to} and 'electctl join' here" in said, said
 
