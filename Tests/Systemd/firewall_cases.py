@@ -32,5 +32,6 @@ def the_printed_command_opens_the_port(setup):
     token = electctl(db1, "token")
     assert command in electctl(db2, f"join --timeout 3s --address 10.0.0.2:{PORT[setup]}", token, code=124)
     assert command in db1.run("electctl", "doctor").stdout
+    assert '"word":"firewall-port"' in db1.run("electctl", "doctor", "--json").stdout
     everywhere(command, [db1, db2])
     assert manager not in electctl(db2, "join", token) + db1.run("electctl", "doctor").stdout
