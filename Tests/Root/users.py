@@ -171,6 +171,26 @@ def daemon_chooses_no_option():
         assert " -- --version" in calls.read_text(), f"systemctl was called with: {calls.read_text()}"
 
 
+@pytest.mark.case
+def daemon_of_root_follows_no_link():
+    """root's daemon changes no file of root if the owner of the runtime directory swaps its new entries for links"""
+    user = someone()
+    with prepared_for(user) as (cluster, host):
+        host.runtime.mkdir()
+        os.chown(host.runtime, user.pw_uid, user.pw_gid)
+        secret = cluster.directory / "secret"
+        secret.touch(mode=0o400)
+        host.inside = [*injecting("bind,?mkdir,mkdirat:delay_exit=2s"), "-D"]
+        host.start()
+        for entry in (host.runtime / "locks", host.socket):
+            eventually(f"electd creates {entry.name}", entry.exists)
+            entry.rename(entry.with_suffix(".moved"))
+            entry.symlink_to(secret)
+        eventually("electd starts or ends", lambda: "started: " in host.journal or host.process.poll() is not None)
+        assert secret.stat().st_mode & 0o777 == 0o400
+        assert host.ended() == 1 and str(host.socket) in host.journal.splitlines()[-1]
+
+
 @contextlib.contextmanager
 def acting_as(user):
     """Makes connections as this user until the block ends."""

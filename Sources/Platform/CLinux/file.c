@@ -115,8 +115,9 @@ int clinux_set_user(int directory, const char *name, uint32_t uid) {
     return fchownat(directory, name, uid, (gid_t)-1, AT_SYMLINK_NOFOLLOW) < 0 ? -errno : 0;
 }
 
+// The owner of the directory may have replaced the file with a link to a file of root.
 int clinux_set_path_mode(const char *path, uint32_t mode) {
-    return chmod(path, (mode_t)mode) < 0 ? -errno : 0;
+    return fchmodat(AT_FDCWD, path, (mode_t)mode, AT_SYMLINK_NOFOLLOW) < 0 ? -errno : 0;
 }
 
 int clinux_is_in_memory(int fd) {

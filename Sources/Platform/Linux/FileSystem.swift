@@ -103,7 +103,7 @@ package enum FileSystem {
     /// Creates a directory with exactly this mode, whatever the umask. Unlike `Directory.create`,
     /// it neither syncs nor reports errors.
     package static func createDirectoryIfMissing(_ path: String, mode: UInt32) {
-        if unsafe mkdir(path, mode) == 0 { _ = unsafe chmod(path, mode) }
+        if unsafe mkdir(path, mode) == 0 { _ = unsafe clinux_set_path_mode(path, mode) }
     }
 
     /// Creates a private directory whose name has a random suffix, and returns its path.
