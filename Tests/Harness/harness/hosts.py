@@ -7,6 +7,7 @@ Every wait has a deadline, and every process ends with the cluster.
 import contextlib
 import itertools
 import json
+import os
 import pathlib
 import random
 import shutil
@@ -82,7 +83,9 @@ class Host:
         """Runs `electctl init` for a cluster whose key is new, so that the daemon need not listen for an older one."""
         code, text = self.init(members)
         assert code == 0, f"electctl init of {self.name} exits with {code}: {text}"
-        (self.state / "new-cluster").touch(0o600)
+        mark, directory = self.state / "new-cluster", self.state.stat()
+        mark.touch(0o600)
+        os.chown(mark, directory.st_uid, directory.st_gid)
 
     def electctl(self, *words, ask=True, inside=None):
         """Runs electctl. Returns the exit status and the output."""
