@@ -14,7 +14,7 @@ import tempfile
 import pytest
 
 from harness.machine import Network, need
-from harness.pages import example, read
+from harness.pages import example
 from harness.paths import ROOT
 from harness.systemd.fleet import package
 from harness.systemd.lab import CACHE, command, mirror
@@ -118,8 +118,8 @@ def prepared_hosts(setting=""):
 
 
 @contextlib.contextmanager
-def started_cluster(setting=""):
-    with prepared_hosts(setting) as hosts:
+def started_cluster():
+    with prepared_hosts() as hosts:
         for number in (1, 2, 3):
             hosts.start(number)
         yield hosts
@@ -180,7 +180,7 @@ def containers_follow_the_manual():
 @pytest.mark.example("sidecar", "podman run -d --restart ")
 def job_beside_the_sidecar():
     """the job in the application's container moves when its sidecar or the application is gone"""
-    with started_cluster(re.search(r"ELECTD_CONF_READY_\w+=\w+", read("sidecar"))[0]) as hosts:
+    with started_cluster() as hosts:
         application = example("sidecar", "podman run -d --restart ").replace("the-one-job", "sleep inf")
         apps = {number: hosts.run(number, application) for number in (1, 2, 3)}
 
