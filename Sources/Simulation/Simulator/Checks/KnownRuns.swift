@@ -15,6 +15,8 @@ struct KnownRuns {
     private var currentSince: Instant
     /// The earlier runs, oldest first.
     private var replaced: [UInt64] = []
+    /// The start of the session that carried the node's last message.
+    private var session = Instant.zero
     /// Until this time, the daemon must count neither copy.
     var copiedUntil = Instant.zero
 
@@ -22,6 +24,13 @@ struct KnownRuns {
         self.node = node
         current = run
         currentSince = now
+    }
+
+    /// Records the session of a message. Copies are distrusted until one of them has fallen silent,
+    /// so each change of session before that starts the wait again.
+    mutating func hear(sessionStart: Instant, distrustTime: TimeSpan, at now: Instant) {
+        if sessionStart != session, now < copiedUntil { copiedUntil = now + distrustTime }
+        session = sessionStart
     }
 
     /// Records the run in a Hello, and returns whether it proves that the node has a copy. A Hello

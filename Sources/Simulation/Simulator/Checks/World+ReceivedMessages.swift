@@ -26,6 +26,13 @@ extension World {
         guard !isForeign, sender != hosts[host].node, let process = hosts[host].process else {
             return
         }
+        if let index = process.knownRuns.firstIndex(where: { $0.node == sender }) {
+            process.knownRuns[index].hear(
+                sessionStart: sessionStart,
+                distrustTime: plan.copyDistrustTime,
+                at: localTime(on: host)
+            )
+        }
         if case .hello(let hello) = message.body {
             return recordHello(hello, from: sender, sessionStart: sessionStart, on: host, process)
         }
