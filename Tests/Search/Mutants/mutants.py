@@ -15,7 +15,7 @@ from pathlib import Path
 
 from branches import branch_of
 from mutant import ListError, Mutant, read_lists
-from workshop import CORE, SHELL, TESTS, Workshop
+from workshop import CORE, TARGETS, TESTS, Workshop
 
 ROOT = Path(__file__).resolve().parents[3]
 RULES = {f"R{number}" for number in range(1, 28)} | {"J1", "J2", "J3", "S1", "S2", "K1"}
@@ -35,21 +35,27 @@ def profile_of(mutant: Mutant) -> str:
     return "swarm" if mutant.rule.startswith("R") else "jobs"
 
 
+def catchers_of(bench: str) -> str:
+    """A text with the names of all tests, stories, assertions and properties that can fail on this bench."""
+    built = TARGETS[bench] + [target for group in TESTS[bench] for target in group]
+    tests = [path for target in built for path in ROOT.glob(f"Tests/*/{target}/**/*.swift")]
+    cases = list(ROOT.glob("Tests/Loopback/*.py")) if bench == "shell" else []
+    files = [*ROOT.glob("Sources/**/*.swift"), *tests, *cases]
+    return "\n".join([path.read_text() for path in files] + [path.name for path in ROOT.glob("Tests/Unit/**/*.txt")])
+
+
 def check_lists(mutants: list[Mutant]) -> None:
     """Checks that each rule has a mutant, and that each mutant fits the present code and tests."""
     named = {mutant.rule for mutant in mutants}
     if named != RULES:
         raise ListError(f"rules without a mutant, or mutants of no rule: {sorted(named ^ RULES)}")
     misfits = []
-    built = SHELL + [target for groups in TESTS.values() for group in groups for target in group]
-    tests = [path for target in built for path in ROOT.glob(f"Tests/*/{target}/**/*.swift")]
-    files = [*ROOT.glob("Sources/**/*.swift"), *tests, *ROOT.glob("Tests/Loopback/*.py")]
-    known = "\n".join([path.read_text() for path in files] + [path.name for path in ROOT.glob("Tests/Unit/**/*.txt")])
+    known = {bench: catchers_of(bench) for bench in TESTS}
     for mutant in mutants:
         for catcher in filter(None, (mutant.catcher, mutant.second_catcher)):
             # The message of a trap is put together at run time.
-            if not catcher.startswith("Fatal error") and catcher.split("::")[-1] not in known:
-                misfits.append(f"{mutant.name}: no bench has the test that should catch it: {catcher}")
+            if not catcher.startswith("Fatal error") and catcher.split("::")[-1] not in known[bench_of(mutant)]:
+                misfits.append(f"{mutant.name}: its bench lacks the test that should catch it: {catcher}")
         try:
             branch_of(mutant, (ROOT / mutant.file).read_text())
         except (ListError, FileNotFoundError) as error:
