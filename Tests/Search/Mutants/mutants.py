@@ -27,7 +27,8 @@ def bench_of(mutant: Mutant) -> str:
     """The bench: "seeds" for a property of the simulator, "shell" for tests outside the core, otherwise "core"."""
     if mutant.rule.startswith(("J", "R25", "R26")) and mutant.catcher.isidentifier():
         return "seeds"
-    return "core" if Path(mutant.file).parts[2] in CORE else "shell"
+    needs_daemons = "::" in mutant.catcher
+    return "core" if Path(mutant.file).parts[2] in CORE and not needs_daemons else "shell"
 
 
 def profile_of(mutant: Mutant) -> str:
