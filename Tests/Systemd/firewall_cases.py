@@ -8,6 +8,7 @@ import pytest
 from harness.systemd.daemon import electctl
 from harness.systemd.fleet import everywhere
 from harness.systemd.setting_up import readme_hosts
+from harness.systemd.units import doctor_findings
 
 pytestmark = [pytest.mark.services(lab="firewalls"), pytest.mark.machines("installed")]
 
@@ -32,6 +33,6 @@ def the_printed_command_opens_the_port(setup):
     token = electctl(db1, "token")
     assert command in electctl(db2, f"join --timeout 3s --address 10.0.0.2:{PORT[setup]}", token, code=124)
     assert command in db1.run("electctl", "doctor").stdout
-    assert '"word":"firewall-port"' in db1.run("electctl", "doctor", "--json").stdout
+    assert "firewall-port" in doctor_findings(db1)
     everywhere(command, [db1, db2])
     assert manager not in electctl(db2, "join", token) + db1.run("electctl", "doctor").stdout
