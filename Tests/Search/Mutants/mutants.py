@@ -37,12 +37,16 @@ def profile_of(mutant: Mutant) -> str:
 
 
 def catchers_of(bench: str) -> str:
-    """A text with the names of all tests, stories, assertions and properties that can fail on this bench."""
+    """A text with the names of all Swift tests, stories, assertions and properties that can fail on this bench."""
     built = TARGETS[bench] + [target for group in TESTS[bench] for target in group]
-    tests = [path for target in built for path in ROOT.glob(f"Tests/*/{target}/**/*.swift")]
-    cases = list(ROOT.glob("Tests/Loopback/*.py")) if bench == "shell" else []
-    files = [*ROOT.glob("Sources/**/*.swift"), *tests, *cases]
-    return "\n".join([path.read_text() for path in files] + [path.name for path in ROOT.glob("Tests/Unit/**/*.txt")])
+    files = [path for target in built for top in ("Sources", "Tests") for path in ROOT.glob(f"{top}/*/{target}/**/*.*")]
+    return "\n".join(path.read_text() if path.suffix == ".swift" else path.name for path in files)
+
+
+def cases_of(bench: str) -> set[str]:
+    """The Python cases that can fail on this bench, each as FILE::FUNCTION."""
+    files = ROOT.glob("Tests/Loopback/*.py") if bench == "shell" else []
+    return {f"{path.name}::{name}" for path in files for name in re.findall(r"^def (\w+)", path.read_text(), re.M)}
 
 
 def check_lists(mutants: list[Mutant]) -> None:
@@ -51,11 +55,13 @@ def check_lists(mutants: list[Mutant]) -> None:
     if named != RULES:
         raise ListError(f"rules without a mutant, or mutants of no rule: {sorted(named ^ RULES)}")
     misfits = []
-    known = {bench: catchers_of(bench) for bench in TESTS}
+    catchers = {bench: catchers_of(bench) for bench in TESTS}
+    cases = {bench: cases_of(bench) for bench in TESTS}
     for mutant in mutants:
+        bench = bench_of(mutant)
         for catcher in filter(None, (mutant.catcher, mutant.second_catcher)):
             # The message of a trap is put together at run time.
-            if not catcher.startswith("Fatal error") and catcher.split("::")[-1] not in known[bench_of(mutant)]:
+            if not (catcher.startswith("Fatal error") or catcher in catchers[bench] or catcher in cases[bench]):
                 misfits.append(f"{mutant.name}: its bench lacks the test that should catch it: {catcher}")
         try:
             branch_of(mutant, (ROOT / mutant.file).read_text())
