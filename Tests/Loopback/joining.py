@@ -113,8 +113,7 @@ def all_hosts_have_moved():
         for host in cluster.hosts:
             join(host, *cluster.hosts)
         for host in cluster.hosts:
-            # After a long wait, a line that gives the reason precedes the answer.
-            assert int(does(host, "wait-leader", "--print", "epoch").splitlines()[-1]) >= epoch
+            assert int(does(host, "wait-leader", "--print", "epoch")) >= epoch
         # The other addresses may follow seconds later, because such decrees are made rarely.
         new = {(host.name, host.endpoint) for host in cluster.hosts}
         eventually("a new address", lambda: new & addresses(cluster.hosts[0]))

@@ -18,9 +18,13 @@ NOISE = {"slow-disk", "late-loop", "way-long", "clock-stoppable", "process-root"
 
 
 def does(host, *words, status=0, **options):
-    """Runs electctl, checks its exit status, and returns its output."""
+    """Runs electctl, checks its exit status, and returns its output.
+
+    After a success, the remarks about a long wait are left out, because they depend on the machine's load."""
     code, text = host.electctl(*words, **options)
     assert code == status, (words, code, text)
+    if code == 0:
+        return "\n".join(line for line in text.split("\n") if not line.startswith("electctl: waiting "))
     return text
 
 
