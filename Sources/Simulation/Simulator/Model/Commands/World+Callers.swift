@@ -71,11 +71,17 @@ extension World {
     /// Cuts all paths to a host for one lease. Meanwhile the leader gets a second command and then
     /// restarts, so that it forgets the first result. Random faults almost never give this
     /// sequence.
+    ///
+    /// Repeating a command that is still in force changes nothing, and so would go unnoticed. The
+    /// host therefore also sets the label that the second command overwrites.
     private mutating func hideResult(from host: Int, behind id: RequestID, on leader: Int) {
         let timeToSecondCommand = plan.lease / 4
         let timeToKill = plan.lease / 2
         let downtime = plan.lease / 10
         cut(otherHosts(than: host).map { NetworkPath(from: $0, to: host) }, for: plan.lease)
+        // The label's value is the last digit of the number, so the two values differ.
+        let overwritten = RequestID(id.number ^ 1)
+        schedule(.caller(.submitOverlappingCommand(overwritten, host: host)), after: .nanosecond)
         schedule(.caller(.submitOverlappingCommand(id, host: leader)), after: timeToSecondCommand)
         schedule(.killDaemon(host: leader, downtime: downtime), after: timeToKill)
     }
@@ -100,12 +106,12 @@ extension World {
         }
     }
 
-    /// Changes a label, unless the faults have ended. Its key and value are arbitrary, and short so
-    /// that the decree hardly grows.
+    /// Changes a label of the leader, or else of this host, unless the faults have ended. Its key and
+    /// value are arbitrary, and short so that the decree hardly grows.
     private mutating func submitOverlappingCommand(_ id: RequestID, to host: Int) {
         guard injectsFaults else { return }
         let lastDigit = id.number % 10
-        let command = Command.setLabel("o", to: "\(lastDigit)", of: hosts[host].node)
+        let command = Command.setLabel("o", to: "\(lastDigit)", of: hosts[leader ?? host].node)
         submit(Ask(id: id, command: command), to: host, mayOverlap: false)
     }
 
