@@ -10,8 +10,8 @@ import Paxos
 enum CallerStep {
     /// The caller's timeout expires, so it abandons its request unless the result has come.
     case giveUp(RequestID, host: Int)
-    /// A second operator changes a label. A decree names only the last command, so a host that misses
-    /// a decree cannot see from the next decree that the first operator's command was carried out.
+    /// Another operator changes a label. A decree names only the last command, so a host that misses
+    /// a decree cannot see from the next decree that an earlier command was carried out.
     case submitOverlappingCommand(RequestID, host: Int)
     /// A script keeps publishing a counter in a label, such as the position of a database replica.
     case writeLabel(counter: Int, period: TimeSpan)
