@@ -37,14 +37,16 @@ def profile_of(mutant: Mutant) -> str:
 
 
 def catchers_of(bench: str) -> str:
-    """A text with the names of all Swift tests, stories, assertions and properties that can fail on this bench."""
+    """A text with the names of all Swift tests, assertions and properties that can fail on this bench."""
     built = TARGETS[bench] + [target for group in TESTS[bench] for target in group]
-    files = [path for target in built for top in ("Sources", "Tests") for path in ROOT.glob(f"{top}/*/{target}/**/*.*")]
-    return "\n".join(path.read_text() if path.suffix == ".swift" else path.name for path in files)
+    patterns = [f"{top}/*/{target}/**/*.swift" for target in built for top in ("Sources", "Tests")]
+    return "\n".join(path.read_text() for pattern in patterns for path in ROOT.glob(pattern))
 
 
 def cases_of(bench: str) -> set[str]:
-    """The Python cases that can fail on this bench, each as FILE::FUNCTION."""
+    """The file names of the stories that can fail on this bench, and its Python cases as FILE::FUNCTION."""
+    if bench == "core":
+        return {path.name for path in ROOT.glob("Tests/Unit/ElectionTests/testdata/*.txt")}
     files = ROOT.glob("Tests/Loopback/*.py") if bench == "shell" else []
     return {f"{path.name}::{name}" for path in files for name in re.findall(r"^def (\w+)", path.read_text(), re.M)}
 
@@ -60,8 +62,9 @@ def check_lists(mutants: list[Mutant]) -> None:
     for mutant in mutants:
         bench = bench_of(mutant)
         for catcher in filter(None, (mutant.catcher, mutant.second_catcher)):
+            names = cases[bench] if catcher.endswith(".txt") or "::" in catcher else catchers[bench]
             # The message of a trap is put together at run time.
-            if not (catcher.startswith("Fatal error") or catcher in catchers[bench] or catcher in cases[bench]):
+            if not (catcher.startswith("Fatal error") or catcher in names):
                 misfits.append(f"{mutant.name}: its bench lacks the test that should catch it: {catcher}")
         try:
             branch_of(mutant, (ROOT / mutant.file).read_text())
