@@ -120,18 +120,29 @@ function currentStatus(socket, { needsTimes = false } = {}) {
 }
 
 /**
- * Answers from the files after the socket has refused this process. The result names no leader in every case of
- * doubt. An error has the refusal's code only if waiting cannot help.
+ * Reads the files for a process that the socket has refused, and fails if electd has exited.
+ * An error has the refusal's code only if waiting cannot help.
+ * @param {string} socket
+ * @param {NodeJS.ErrnoException} refusal
+ * @param {{needsTimes: boolean}} options
+ */
+function readPublicFiles(socket, refusal, { needsTimes }) {
+  const reading = explained(refusal, () => readFiles(socket, needsTimes));
+  if (hasExited(reading.status)) {
+    const message = `electd is not running here: status.json says '${reading.status.cause}'`;
+    throw Object.assign(new Error(message), { code: "ECONNREFUSED" });
+  }
+  return reading;
+}
+
+/**
+ * Answers from the files after the socket has refused this process. The result names no leader in every case of doubt.
  * @param {string} socket
  * @param {NodeJS.ErrnoException} refusal
  * @returns {Status}
  */
 function publicStatus(socket, refusal) {
-  const { status, page, validUntil } = explained(refusal, () => readFiles(socket, true));
-  if (hasExited(status)) {
-    const message = `electd is not running here: status.json says '${status.cause}'`;
-    throw Object.assign(new Error(message), { code: "ECONNREFUSED" });
-  }
+  const { status, page, validUntil } = readPublicFiles(socket, refusal, { needsTimes: true });
   if (!page || !isOfBoot(page, status.boot_id)) return { ...status, leader: null, members_until_boottime_ns: 0 };
   return validUntil ? { ...status, valid_until_boottime_ns: validUntil } : { ...status, leader: null };
 }
@@ -273,4 +284,4 @@ function explained(refusal, read) {
   }
 }
 
-module.exports = { currentStatus, lastStatus, publicStatus, publicStatusOrUnsure };
+module.exports = { currentStatus, lastStatus, publicStatusOrUnsure, readPublicFiles };

@@ -5,7 +5,7 @@ const { performance } = require("node:perf_hooks");
 const timers = require("node:timers/promises");
 const { inspect, isDeepStrictEqual } = require("node:util");
 const { boottime } = require("./clock.js");
-const { currentStatus, lastStatus, publicStatus, publicStatusOrUnsure } = require("./files.js");
+const { currentStatus, lastStatus, publicStatusOrUnsure, readPublicFiles } = require("./files.js");
 const { Link, RECONNECT_MS, isForbidden, isPermanent, sleep, socketPath } = require("./link.js");
 const { log } = require("./log.js");
 const { noteLeader, waitForLeader } = require("./wait.js");
@@ -99,10 +99,11 @@ const follow = async function* (options = {}) {
         hasFailed = true;
         view = { leader: null, epoch: shown?.epoch ?? 0, members: shown?.members ?? [] };
       }
-      if (!isDeepStrictEqual(view, shown)) {
-        shown = view;
-        yield JSON.parse(JSON.stringify(view)); // a copy, because the caller may sort its members
-      }
+      const isNew = !isDeepStrictEqual(view, shown);
+      // Keep the new object even if it equals the old one, because the next poll usually returns the same object,
+      // and comparing an object with itself is much cheaper.
+      shown = view;
+      if (isNew) yield JSON.parse(JSON.stringify(view)); // a copy, because the caller may sort its members
       await (hasFailed ? sleep(RECONNECT_MS, signal) : follower.news());
     } finally {
       follower.disconnect();
@@ -130,6 +131,8 @@ class Follower {
     this.watch = undefined;
     /** @type {Error | undefined} */
     this.refusal = undefined;
+    /** @type {{status: Status, view: View} | undefined} */
+    this.lastFile = undefined;
     this.connectAt = 0;
     this.askAt = 0;
     this.expiresAt = 0;
@@ -183,11 +186,13 @@ class Follower {
 
   /** @param {Error} refusal */
   read(refusal) {
-    const status = publicStatus(this.path, refusal);
+    const { status, validUntil } = readPublicFiles(this.path, refusal, { needsTimes: false });
+    if (this.lastFile?.status !== status) this.lastFile = { status, view: viewOf(status) };
+    const view = validUntil ? this.lastFile.view : { ...this.lastFile.view, leader: null };
     const now = performance.now();
-    this.expiresAt = now + (status.leader ? status.valid_until_boottime_ns / 1e6 - boottime() : POLL_MS);
+    this.expiresAt = now + (view.leader ? validUntil / 1e6 - boottime() : POLL_MS);
     this.askAt = Math.min(this.expiresAt, now + POLL_MS);
-    return viewOf(status);
+    return view;
   }
 }
 
