@@ -558,7 +558,9 @@ def publish(cluster):
         for offset, value in (valid | fields).items():
             page[offset : offset + len(value)] = value
         (local.runtime / "lease").write_bytes(page)
-        (local.runtime / "status.json").write_text(json.dumps(status | keys))
+        # Swift's follower wakes only when the file is replaced, which is how electd writes it.
+        (local.runtime / "status.new").write_text(json.dumps(status | keys))
+        (local.runtime / "status.new").replace(local.runtime / "status.json")
 
     publish({}, {})
     return publish
@@ -571,6 +573,22 @@ def word(number):
 def leaders(commands):
     """What the readers say when they ask once, as a set."""
     return {output.split()[1].split(",")[0] if status == 0 else "error" for output, status in ask_once(commands)}
+
+
+@pytest.mark.case
+def strangers_follow_changes_under_one_decree(cluster, commands, publish):
+    """a follower keeps the view that it has parsed only while the status revision is known and unchanged"""
+    local = cluster.hosts[0]
+    leader, *others = json.loads((local.runtime / "status.json").read_text())["members"]
+    with Readers(cluster, behind(outside_the_group(), commands)) as readers:
+        for port, revision in ((5001, 1), (5002, 2), (5003, 0), (5004, 0)):
+            labels = {"port": str(port)}
+            # As with electd, the revision is 0 while the file is being replaced.
+            publish({"leader_labels": labels, "members": [leader | {"labels": labels}, *others]}, {280: word(0)})
+            with (local.runtime / "lease").open("r+b") as page:
+                os.pwrite(page.fileno(), word(revision), 280)
+            readers.ports[local] = port
+            readers.expect(f"revision {revision}", local)
 
 
 @pytest.mark.case
