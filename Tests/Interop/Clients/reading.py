@@ -507,12 +507,16 @@ def processor_seconds(process):
 @pytest.mark.case
 @pytest.mark.long
 def strangers_are_prompt_and_cheap(cluster, commands, strangers):
-    """they follow a failover within 0.2 s of the socket's readers, and use less than 1% of a core while idle"""
+    """they follow a failover within 0.2 s of the socket's readers, and use little processor time while idle
+
+    The cost of a wake-up depends on the machine, so the limit is relative to a program that only wakes at each poll."""
     second = cluster.hosts[1]
     everybody = commands | strangers
     for host in cluster.hosts:
         host.start()
     with Readers(cluster, everybody) as readers:
+        control = readers.enter_context(subprocess.Popen(["node", "-e", "setInterval(() => {}, 100)"]))
+        readers.callback(control.kill)
         for _ in range(5):
             move_to(cluster, second)
             readers.expect("before", second)
@@ -532,12 +536,13 @@ def strangers_are_prompt_and_cheap(cluster, commands, strangers):
             assert max(lags.values()) < 0.2
             second.start()
         readers.expect("idle", cluster.agreed())
-        processes = dict(zip(everybody, readers.processes))
-        before = {name: processor_seconds(processes[name]) for name in strangers}
+        processes = {name: process for name, process in zip(everybody, readers.processes) if name in strangers}
+        processes["control"] = control
+        before = {name: processor_seconds(process) for name, process in processes.items()}
         time.sleep(20)
-        shares = {name: (processor_seconds(processes[name]) - before[name]) / 20 for name in strangers}
+        shares = {name: (processor_seconds(process) - before[name]) / 20 for name, process in processes.items()}
         print("   of a core:", {name: f"{share:.2%}" for name, share in shares.items()})
-        assert max(shares.values()) < 0.01
+        assert max(shares.values()) < 6 * shares["control"]
 
 
 @pytest.fixture
