@@ -27,7 +27,7 @@ shift
 # Stands in for the daemon of a release that is too old.
 OLD_DAEMON = """#include <stdio.h>
 #include <unistd.h>
-int main(int count, char **words) { return count > 1 ? puts("0.9.3") < 0 : pause(); }
+int main(int count, char **words) { return count > 1 ? puts("0.10.0") < 0 : pause(); }
 """
 NEEDRESTART = "/etc/needrestart/conf.d/electd.conf"
 # For each kind of installation: its file in dist/, and the commands that install and remove it.
@@ -366,7 +366,7 @@ def harmful_upgrade_is_refused():
         daemon.unlink()
         subprocess.run(["cc", "-xc", "-o", daemon, "-"], input=OLD_DAEMON, text=True, check=True)
         does(machine, "systemd-run --unit=old --service-type=exec /usr/sbin/electd")
-        refuses(machine, upgrade, "cannot replace release 0.9.3 while it runs")
+        refuses(machine, upgrade, "cannot replace release 0.10.0 while it runs")
         does(machine, "systemctl stop old")
         does(machine, upgrade)
         assert does(machine, "electd --version").stdout == does(machine, "electctl --version").stdout
@@ -375,4 +375,4 @@ def harmful_upgrade_is_refused():
 def refuses(machine, upgrade, reason):
     done = machine.run("sh", "-ec", f"cd /root; {upgrade}")
     assert done.returncode != 0 and reason in done.stdout + done.stderr, done
-    assert does(machine, "electd --version").stdout == "0.9.3\n", "the daemon was replaced"
+    assert does(machine, "electd --version").stdout == "0.10.0\n", "the daemon was replaced"

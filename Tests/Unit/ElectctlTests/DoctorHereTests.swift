@@ -153,7 +153,7 @@ struct DoctorHereTests {
     @Test(
         "a host with a release before the previous one is a fault",
         arguments: [
-            ("0.4.0", true), ("0.9.3", true), (Release.previous, false), (Release.version, false),
+            ("0.4.0", true), ("0.10.0", true), (Release.previous, false), (Release.version, false),
         ]
     )
     func unsupported(release: String, isFault: Bool) {
