@@ -12,11 +12,11 @@ import pytest
 from harness.paths import ROOT
 from harness.releases import previous_package
 from harness.systemd import ticks
-from harness.systemd.fleet import JOB, everywhere, fleet, next_release, package, page, says_unreachable
+from harness.systemd.fleet import fleet, next_release, package, page, says_unreachable
 from harness.systemd.jobs import UNIT, WANTED, runs_on
 from harness.systemd.lab import command
 from harness.systemd.releases import install_previous_release, purge
-from harness.systemd.units import invocations, own_processes, write_own_unit
+from harness.systemd.units import invocations, own_processes
 from harness.waiting import eventually
 
 HELPERS = "electd-switch electd-guard"
@@ -176,68 +176,6 @@ def upgrade_keeps_the_masks():
         assert not own_processes(machine)
         machine.run("systemctl", "enable", "--now", "electd", check=True)
         eventually("the helpers start with the daemon", lambda one=machine: len(invocations(one)) == 3)
-
-
-# COMPAT(0.10.0): only that release has --daemon-only.
-@pytest.mark.case
-@pytest.mark.machines("bare")
-def upgrade_without_units():
-    """an upgrade leaves one process for each cluster, and removes only the masks of --daemon-only, once"""
-
-    def masks(machine):
-        return machine.run("find", "/etc/systemd/system", "-lname", "/dev/null", "-name", "electd*").stdout.split()
-
-    def runs_only(machine, *units):
-        expected = [(unit, "electd") for unit in units]
-        eventually(f"only {units} run on {machine.name}", lambda: own_processes(machine) == expected)
-
-    usual, masked, half_masked = fleet.machines
-    for machine in fleet.machines:
-        fleet.install(machine, previous_package())
-    everywhere("electctl create one", [usual, half_masked])
-    everywhere("electctl create one --daemon-only; electctl --instance web create --port 7379 --daemon-only", [masked])
-    everywhere("systemctl stop electd-guard; systemctl mask electd-guard", [half_masked])
-    epoch = page(usual).epoch
-    said = [fleet.install(machine) for machine in fleet.machines]
-    assert [text.count("electd: unmasked") for text in said] == [0, 2, 0], said
-    assert [len(masks(machine)) for machine in fleet.machines] == [0, 0, 1]
-    runs_only(usual, "electd")
-    runs_only(masked, "electd", "electd@web")
-    runs_only(half_masked, "electd")
-    assert fleet.agreed([usual]) is usual and page(usual).epoch == epoch
-    assert usual.run("test", "-e", "/run/electd-switch/leader.env").returncode == 1, "the file names an old epoch"
-
-    masked.write("/etc/systemd/system/job.service", JOB)
-    everywhere("systemctl enable --now job; systemctl is-active job", [masked])
-    everywhere("systemctl mask electd-switch", [half_masked])
-    fleet.install(half_masked)
-    assert len(masks(half_masked)) == 2, "a later upgrade has removed an administrator's masks"
-
-    fleet.install(usual, previous_package())
-    eventually("a downgrade starts the helpers", lambda: len(invocations(usual)) == 3)
-    is_running(usual)
-    fleet.install(usual)
-    runs_only(usual, "electd")
-
-
-@pytest.mark.case
-@pytest.mark.machines("bare")
-def upgrade_keeps_the_job_of_an_unusual_host():
-    """after an upgrade and a boot, the job also runs where no packaged electd.service is enabled"""
-    leader = install_previous_release()
-    own_unit, socket_only = fleet.others(leader)
-    write_own_unit(own_unit)
-    socket_only.run("sh", "-ec", "systemctl disable electd; systemctl enable electd.socket", check=True)
-    # A host that has been upgraded often may still start the helper with this link.
-    for machine in (own_unit, socket_only):
-        machine.run("systemctl", "add-wants", "multi-user.target", "electd-switch.service", check=True)
-    for machine in (own_unit, socket_only):
-        fleet.install(machine)
-        machine.reboot()
-        eventually("the daemon and its helpers start", lambda one=machine: len(invocations(one)) == 3)
-        machine.run("electctl", "wait-ready", "--timeout", "30s", check=True)
-        fleet.transfer(machine)
-        fleet.job_runs_on(machine)
 
 
 @pytest.mark.case

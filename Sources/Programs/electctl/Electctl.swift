@@ -111,9 +111,6 @@ extension Electctl {
             case "--socket": return " (commands that work on a daemon's files take --config FILE)"
             case "--state-dir", "--runtime-dir":
                 return " (write State= and Runtime= in [Paths] of the file that --config names)"
-            // COMPAT(0.10.0): scripts for that release may still pass the option.
-            case "--daemon-only":
-                return " (it is no longer needed: only the daemon runs until you attach a unit)"
             default: break
             }
         }
