@@ -7,7 +7,6 @@ Tests/Interop/Clients tests the contract that all languages share.
 import asyncio
 import contextlib
 import errno
-import logging
 import os
 import pathlib
 import queue
@@ -23,7 +22,6 @@ import electd.aio
 import pytest
 
 from harness import pages
-from harness.clients.client_rows import released_module
 from harness.hosts import LONG_LEASE, Cluster, Host, free_ports
 from harness.paths import PROGRAMS, ROOT
 from harness.waiting import PATIENCE, eventually
@@ -361,36 +359,6 @@ def two_callers_need_not_share_a_directory(monkeypatch: pytest.MonkeyPatch, host
             assert starts.empty()
             program.kill()
             starts.get(timeout=PATIENCE)
-
-
-@pytest.mark.case
-def an_old_and_a_new_worker_take_turns(caplog: pytest.LogCaptureFixture, tmp_path: pathlib.Path) -> None:
-    """COMPAT(0.10.0): they meet when the module is upgraded under a server that respawns its workers"""
-    caplog.set_level(logging.INFO)
-    old = f"import sys; sys.path.insert(0, {str(released_module('abe4c893', tmp_path / 'old'))!r})\n"
-    command = [sys.executable, "-Buc", f"{old}{WORK}electd.lead(work, program='app')"]
-    pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
-    starts: queue.Queue[int] = queue.Queue()
-    with contextlib.ExitStack() as cleanup:
-
-        def old_worker() -> subprocess.Popen:
-            worker = cleanup.enter_context(subprocess.Popen(command, text=True, **pipes))
-            cleanup.callback(worker.kill)
-            return worker
-
-        first = old_worker()
-        assert first.stdout.readline() == "started\n"
-        with electd.leading(lambda epoch, stop: starts.put(epoch) or stop.wait(), program="app"):
-            eventually("the new worker waits", lambda: "an older worker" in caplog.text)
-            first.terminate()
-            assert first.stdout.readline() == "stopping\n"
-            time.sleep(0.5)  # the new worker would start now
-            assert starts.empty()
-            first.communicate("\n")
-            starts.get(timeout=PATIENCE)
-            second = old_worker()
-            assert "waiting for the other worker" in second.stderr.readline()
-        assert second.stdout.readline() == "started\n"
 
 
 @pytest.mark.case
