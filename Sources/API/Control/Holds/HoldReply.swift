@@ -54,8 +54,6 @@ public struct HoldReply: Hashable, Sendable, Decodable, JSONWritable {
             writer.field("boot_id", bootID)
             writer.field("valid_until_boottime_ns", validUntil)
             writer.field("let_go_by_boottime_ns", letGoBy)
-            // COMPAT(0.10.0): without this, the clients of that release stop their work at a crash.
-            writer.field("outlasts_connection", true)
         }
     }
 }

@@ -37,8 +37,6 @@ package struct KeepHoldReply: Hashable, Sendable, Decodable, JSONWritable {
             writer.field("epoch", epoch)
             writer.field("work_for_ms", workFor)
             writer.field("end_within_ms", endWithin)
-            // COMPAT(0.10.0): without this, the clients of that release stop their work at a restart.
-            writer.field("outlasts_connection", true)
         }
     }
 }
