@@ -25,7 +25,7 @@ extension FieldReader {
 }
 
 private enum JobTag {
-    // COMPAT(0.10.0): 4 must stay unused, because that release sends the reason's text in it.
+    // The tag 4 is reserved.
     static let state: UInt8 = 1, since: UInt8 = 2, unit: UInt8 = 3
     static let movesAt: UInt8 = 5, run: UInt8 = 6
     static let cause: UInt8 = 7, remark: UInt8 = 8, program: UInt8 = 9, aborted: UInt8 = 10

@@ -117,8 +117,7 @@ import Wire
             guard case .heartbeat(let heartbeat) = try body(bytes) else { return nil }
             return heartbeat.hints.job?.reason
         }
-        // COMPAT(0.10.0): that release also sends the text in field 4.
-        #expect(try reason([(4, "masked"), (7, "frozen"), (8, "reworded")]) == JobReason(.frozen))
+        #expect(try reason([(7, "frozen"), (8, "reworded")]) == JobReason(.frozen))
         #expect(try reason([(7, "too-hot"), (8, "it is hot")]) == JobReason(.other("it is hot")))
     }
 

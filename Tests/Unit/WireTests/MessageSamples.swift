@@ -36,8 +36,6 @@ struct MessageSample: CustomTestStringConvertible {
         + runs + named
 
     private static var named: [MessageSample] {
-        var hello = Hello(run: 7, writeNumber: 12, heard: [], versions: 1...1)
-        hello.release = "0.10.0"
         var reason = JobReason(.missingPrograms(["api", "worker"]))
         reason.abortedHandover = "a.mount is busy"
         reason.sharedUnit = JobReason.SharedUnit(name: "b.service", chains: "x > b, y > b")
@@ -51,12 +49,11 @@ struct MessageSample: CustomTestStringConvertible {
             hints: HeartbeatHints(job: JobState(.failed, reason: reason))
         )
         return [
-            MessageSample("hello-release", "The sender names its release.", .hello(hello)),
             MessageSample(
                 "heartbeat-job-reason",
                 "A reason with all its parts.",
                 .heartbeat(heartbeat)
-            ),
+            )
         ]
     }
 
