@@ -41,8 +41,6 @@ def back_to_the_previous_release():
         with Cluster(last) as cluster:
             leader = cluster.start()
             restarted_with(PROGRAMS, cluster)
-            # COMPAT(0.10.0): nothing would update this file of that release.
-            assert not any((host.runtime / "members").exists() for host in cluster.hosts)
             code, said = leader.electctl("set", leader.name, "label=zone=b")
             assert code == 0, f"the label is not set: {said}"
             restarted_with(last, cluster)

@@ -96,11 +96,7 @@ extension Diagnosis {
             !$0.up && !$0.reachable && parted.contains($0.name) && !status.cutOff.contains($0.name)
         }
         for voter in missed where voter.role != .observer {
-            problems.removeAll { problem in
-                // COMPAT(0.10.0): that daemon names the host only at the start of its sentence.
-                let host: String = problem.host ?? String(problem.message.prefix { $0 != " " })
-                return problem.kind == .voterDown && host == voter.name
-            }
+            problems.removeAll { $0.kind == .voterDown && $0.host == voter.name }
             problems.append(status.brokenPath(toVoter: voter.name))
         }
         let observers: [String] = missed.filter { $0.role == .observer }.map(\.name)
