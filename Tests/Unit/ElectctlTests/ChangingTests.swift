@@ -267,8 +267,7 @@ struct ChangingTests {
         "unlock tries again after a temporary refusal, and after no other",
         arguments: [
             (TemporaryRefusal.reply("in other words"), 0),
-            // COMPAT(0.10.0): its daemon has no flag.
-            (ControlError.refused("too many commands wait; try again in a moment").reply(), 0),
+            (ControlError.refused("too many commands wait; try again in a moment").reply(), 5),
             (ControlError.refused("in other words").reply(), 5),
         ]
     )

@@ -194,7 +194,6 @@ extension Replica {
 }
 
 extension Refused {
-    /// COMPAT(0.10.0): its electctl recognises this text, and its daemon sets no flag `temporary`.
     package static let fullQueue = "too many commands wait; try again in a moment"
 
     init(nonMember node: NodeID) {

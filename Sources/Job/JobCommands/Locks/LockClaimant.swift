@@ -209,7 +209,8 @@ struct LockClaimant {
         canDaemonRelease = newRecord != nil
         do throws(ClientError) {
             try change([label.key], to: [label], on: host)
-        } catch .answered(.refused(let reason)) {
+        } catch {
+            guard error.isRefusal else { throw error }
             mayHaveClaim = false
             keys.removeLast()
             try? newRecord?.remove()
@@ -217,7 +218,7 @@ struct LockClaimant {
             if try daemon.status().answer.decree != before.answer.decree { return nil }
             try removeOwnClaims(on: host)
             if try daemon.status().answer.decree != before.answer.decree { return nil }
-            throw .answered(.refused(reason))
+            throw error
         }
         record = newRecord
         canDaemonRelease = false
@@ -296,17 +297,12 @@ struct LockClaimant {
 }
 
 extension ClientError {
-    /// What `changeClaims` throws for a temporary refusal. Only a full queue postpones a change of
-    /// labels.
-    ///
-    /// COMPAT(0.10.0): its daemon marks no refusal as temporary, but words this one exactly so.
-    static let busyLeader: ClientError = .answered(
-        .refused("too many commands wait; try again in a moment")
-    )
+    /// Whether the call may succeed after an election, an outage, a restart of electd, or when electd
+    /// is less busy.
+    var mayPass: Bool { [.unreachable, .unknown, .timedOut].contains(exitCode) }
 
-    /// Whether the call may succeed after an election, an outage, a restart of electd, or when the
-    /// leader is less busy.
-    var mayPass: Bool {
-        [.unreachable, .unknown, .timedOut].contains(exitCode) || self == .busyLeader
-    }
+    var isBusy: Bool { if case .answered(.busy) = self { true } else { false } }
+
+    /// Whether the change has certainly not been made.
+    fileprivate var isRefusal: Bool { if case .answered(.refused) = self { true } else { isBusy } }
 }

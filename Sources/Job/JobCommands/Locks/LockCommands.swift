@@ -128,7 +128,8 @@ package struct UnlockCommand: ParsableCommand {
             do throws(ClientError) {
                 return .done(try daemon.within(left).changeClaims(keys, on: host))
             } catch {
-                guard error.mayPass, error.exitCode != .unreachable, .now() < daemon.deadline else {
+                let isAbsent: Bool = error.exitCode == .unreachable && !error.isBusy
+                guard error.mayPass, !isAbsent, .now() < daemon.deadline else {
                     throw Failure(changing: error, doubt: "it is safe to repeat this command")
                 }
                 return .waiting(error.explanation)
