@@ -25,6 +25,14 @@ struct TimeSpanTextTests {
         #expect(try TimeSpan(timeSpan: text).exactText == text)
     }
 
+    @Test(
+        "a description keeps the sign, also below a millisecond",
+        arguments: [(-500, "-0.5 ms"), (-1500, "-1.5 ms"), (-2000, "-2 ms"), (500, "0.5 ms")]
+    )
+    func sign(microseconds: Int, text: String) {
+        #expect(TimeSpan.microseconds(microseconds).description == text)
+    }
+
     @Test("the zero before a point is optional, except inside a word")
     func leadingPoint() throws {
         #expect(try TimeSpan(timeSpan: ".5s") == .milliseconds(500))

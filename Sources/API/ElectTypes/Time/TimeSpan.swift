@@ -52,7 +52,7 @@ public struct TimeSpan: Hashable, Comparable, Sendable, CustomStringConvertible 
 
     /// At most three decimals: `12.5 ms`.
     public var description: String {
-        let whole = wholeMilliseconds
+        let whole: String = (wholeMicroseconds < 0 ? "-" : "") + String(wholeMilliseconds.magnitude)
         var fraction = String((wholeMicroseconds % 1000).magnitude)
         guard fraction != "0" else { return "\(whole) ms" }
         fraction = String(repeating: "0", count: 3 - fraction.count) + fraction
