@@ -3,8 +3,8 @@
 
 import concurrent.futures
 import contextlib
+import itertools
 import os
-import re
 import signal
 import subprocess
 import threading
@@ -24,10 +24,22 @@ from harness.waiting import eventually
 TIMEOUT = 10
 LONGEST_WAIT = 15
 
-DATABASE_SERVERS = [PostgreSQL, MariaDB]
+REPEATABLE_READ = "ALTER ROLE CURRENT_USER SET default_transaction_isolation = 'repeatable read'"
+
+DATABASE_SERVERS = [PostgreSQL, PgBouncer, MariaDB]
 DATABASES = [*DATABASE_SERVERS, SQLite]
 # How the leader fails, and what its transaction is doing then.
 FAILURES = [(failure, moment) for failure in ("cut", "freeze") for moment in ("idle", "reading", "committing")]
+
+
+def variants(names, rows, ci=()):
+    """Like `parametrize`, but runs each row twice: with transactions that begin to write at once ("write"), and with
+    transactions that begin with a locking read ("read"). `ci` has the variants that CI runs."""
+    rows = [row if isinstance(row, tuple) else (row,) for row in rows]
+    both = [(*row, first) for row, first in itertools.product(rows, ("write", "read"))]
+    assert set(ci) <= set(both)
+    marked = [pytest.param(*row, marks=pytest.mark.ci if row in ci else ()) for row in both]
+    return pytest.mark.parametrize(f"{names}, first", marked)
 
 
 @pytest.fixture
@@ -44,8 +56,8 @@ def cluster(network):
 
 
 @pytest.fixture
-def database(kind, cluster, network):
-    with kind(cluster.directory, network) as database:
+def database(kind, first, cluster, network):
+    with kind(cluster.directory, network, locking_read=first == "read") as database:
         yield database
 
 
@@ -69,7 +81,7 @@ def waiting_write(connection, epoch, seconds, note="new"):
 
 
 @pytest.mark.case
-@pytest.mark.parametrize("kind", DATABASES)
+@variants("kind", DATABASES)
 def sql_fence_accepts_a_healthy_leader(database):
     """a leader writes again and again, also with the 16 digits that an epoch has after a recovery"""
     leader = database.connect()
@@ -80,8 +92,7 @@ def sql_fence_accepts_a_healthy_leader(database):
 
 
 @pytest.mark.case
-@pytest.mark.ci
-@pytest.mark.parametrize("kind", DATABASES)
+@variants("kind", DATABASES, ci=[(PostgreSQL, "write"), (MariaDB, "write"), (SQLite, "write")])
 def sql_fence_closes_before_the_first_read(database):
     """two leaders number invoices: once the successor has passed the fence, what it reads can no longer change"""
     old, new = database.connect(), database.connect()
@@ -100,14 +111,13 @@ def sql_fence_closes_before_the_first_read(database):
 
 
 @pytest.mark.case
-@pytest.mark.ci
-@pytest.mark.parametrize("kind", DATABASE_SERVERS)
+@variants("kind", DATABASE_SERVERS, ci=[(PostgreSQL, "write"), (MariaDB, "write")])
 def sql_fence_lets_transactions_run_side_by_side(database):
     """an open transaction delays neither its own leader nor the successor, and cannot commit after the successor"""
     slow, quick = database.connect(), database.connect()
     assert quick.write(7)
     for epoch, is_committed in (7, True), (8, False):
-        slow.begin()
+        slow.begin(account=2)
         slow.insert(7, "slow")
         assert quick.write(epoch, "quick")
         assert slow.commit(7) == is_committed
@@ -115,7 +125,7 @@ def sql_fence_lets_transactions_run_side_by_side(database):
 
 
 @pytest.mark.case
-@pytest.mark.parametrize("kind", DATABASES)
+@variants("kind", DATABASES)
 def sql_fence_makes_the_successor_wait_for_a_commit(database):
     """the successor's first pass waits for a transaction that has passed the fence, and so sees its writes"""
     old = database.connect()
@@ -128,18 +138,19 @@ def sql_fence_makes_the_successor_wait_for_a_commit(database):
 
 
 @pytest.mark.case
-@pytest.mark.parametrize(
-    ("kind", "setting", "error"),
+@variants(
+    "kind, setting, error",
     [
-        (PostgreSQL, "SET default_transaction_isolation = 'repeatable read'", "could not serialize"),
-        (MariaDB, "SET innodb_snapshot_isolation = ON", "Record has changed"),
+        (PostgreSQL, REPEATABLE_READ, "could not serialize"),
+        (PgBouncer, REPEATABLE_READ, "could not serialize"),
+        (MariaDB, "SET GLOBAL innodb_snapshot_isolation = ON", "Record has changed"),
     ],
 )
 def sql_fence_under_repeatable_read(database, setting, error):
     """as the manual warns, a transaction fails if another has committed meanwhile, and succeeds when it is repeated"""
+    database.ask(setting)
     slow = database.connect()
-    slow.run(setting)
-    slow.begin()
+    slow.begin(account=2)
     slow.run("SELECT * FROM results")
     assert database.connect().write(7, "quick")
     with pytest.raises(DatabaseError, match=error):
@@ -166,9 +177,11 @@ def lose_a_deadlock(database, leader):
 
 
 @pytest.mark.case
-@pytest.mark.ci
-@pytest.mark.parametrize("kind", [MariaDB])
-@pytest.mark.parametrize("end_early", [commit_implicitly, lose_a_deadlock])
+@variants(
+    "kind, end_early",
+    [(MariaDB, commit_implicitly), (MariaDB, lose_a_deadlock)],
+    ci=[(MariaDB, commit_implicitly, "write"), (MariaDB, lose_a_deadlock, "write")],
+)
 def sql_fence_outlasts_its_transaction(database, end_early):
     """MariaDB ends the leader's transaction, but the leader carries on after its successor has written"""
     old = database.connect()
@@ -182,7 +195,7 @@ def sql_fence_outlasts_its_transaction(database, end_early):
 
 
 @pytest.mark.case
-@pytest.mark.parametrize("kind", DATABASES)
+@variants("kind", DATABASES)
 def sql_fence_survives_a_repeated_setup(database):
     """psql and sqlite3 go on to the INSERT although the table exists, and that must not let a former leader in"""
     assert database.connect().write(8, "new")
@@ -193,7 +206,7 @@ def sql_fence_survives_a_repeated_setup(database):
 
 
 @pytest.mark.case
-@pytest.mark.parametrize("kind", DATABASE_SERVERS)
+@variants("kind", DATABASE_SERVERS)
 def sql_fence_keeps_a_healthy_connection(database):
     """the timeouts end neither a connection that rests between two transactions, nor a long statement"""
     resting = database.connect()
@@ -209,19 +222,24 @@ def sql_fence_keeps_a_healthy_connection(database):
 
 
 @pytest.mark.case
-@pytest.mark.parametrize(("kind", "survives"), [(PostgreSQL, False), (MariaDB, True)])
-def sql_fence_with_a_resting_reader(database, survives):
-    """many drivers leave a transaction open after a query: PostgreSQL ends it, as the manual warns, but not MariaDB"""
-    reader = database.connect()
-    reader.run("BEGIN")
-    reader.run("SELECT * FROM results")
+@variants("kind", DATABASE_SERVERS)
+def sql_fence_with_a_resting_reader(database):
+    """as the manual warns, a connection that rests after a query is closed, unless it has committed"""
+    careless, careful = database.connect(), database.connect()
+    for account, reader in enumerate((careless, careful), start=1):
+        # With MariaDB's printed settings, a plain query begins the transaction by itself.
+        if database.locking_read or not isinstance(database, MariaDB):
+            reader.begin(account)
+        reader.run("SELECT * FROM results")
+    careful.run("COMMIT")
     time.sleep(TIMEOUT + 3)
-    with contextlib.nullcontext() if survives else pytest.raises(DatabaseError):
-        reader.run("COMMIT")
+    with pytest.raises(DatabaseError):
+        careless.run("COMMIT")
+    assert careful.write(7, "after the rest")
 
 
 @pytest.mark.case
-@pytest.mark.parametrize("kind", DATABASES)
+@variants("kind", DATABASES)
 def sql_fence_refuses_a_deposed_leader(database, cluster):
     """a leader that was paused between two transactions wakes up after its successor has written"""
     leader = cluster.start()
@@ -240,7 +258,7 @@ def sql_fence_refuses_a_deposed_leader(database, cluster):
 
 @pytest.mark.case
 @pytest.mark.example("electd-recipes.7", "-- PostgreSQL")
-@pytest.mark.parametrize("kind", [PostgreSQL])
+@variants("kind", [PostgreSQL])
 @pytest.mark.parametrize(("failure", "moment"), [*FAILURES, ("cut", "copying")])
 def sql_fence_frees_the_successor_on_postgresql(database, cluster, network, failure, moment):
     """the leader fails inside a transaction: its successor soon writes, and its own write never arrives"""
@@ -249,7 +267,7 @@ def sql_fence_frees_the_successor_on_postgresql(database, cluster, network, fail
 
 @pytest.mark.case
 @pytest.mark.example("electd-recipes.7", "; PgBouncer")
-@pytest.mark.parametrize("kind", [PgBouncer])
+@variants("kind", [PgBouncer])
 @pytest.mark.parametrize(("failure", "moment"), [*FAILURES, ("cut", "copying")])
 def sql_fence_frees_the_successor_behind_pgbouncer(database, cluster, network, failure, moment):
     """the leader fails inside a transaction through a pooler, whose own connection to the database stays alive"""
@@ -258,7 +276,7 @@ def sql_fence_frees_the_successor_behind_pgbouncer(database, cluster, network, f
 
 @pytest.mark.case
 @pytest.mark.example("electd-recipes.7", "-- MariaDB")
-@pytest.mark.parametrize("kind", [MariaDB])
+@variants("kind", [MariaDB])
 @pytest.mark.parametrize(("failure", "moment"), FAILURES)
 def sql_fence_frees_the_successor_on_mariadb(database, cluster, network, failure, moment):
     """the leader fails inside a transaction: its successor soon writes, and its own write never arrives"""
@@ -271,8 +289,9 @@ def fail_inside_a_transaction(database, cluster, network, failure, moment):
     epoch = leader.page().epoch
     old = database.connect(network.inside[index])
     old.begin()
-    old.run(BOOKING)
-    old.insert(epoch, "unfinished")
+    if not database.locking_read:
+        old.run(BOOKING)
+        old.insert(epoch, "unfinished")
     if moment == "committing":
         assert old.passes(epoch)
     elif moment == "reading":
@@ -310,16 +329,10 @@ def fail_inside_a_transaction(database, cluster, network, failure, moment):
 
 
 @pytest.mark.case
-@pytest.mark.parametrize(
-    ("kind", "failure"),
-    [
-        (PostgreSQL, "freeze"),
-        (PostgreSQL, "cut"),
-        pytest.param(MariaDB, "freeze", marks=pytest.mark.ci),
-        (MariaDB, "cut"),
-        (PgBouncer, "freeze"),
-        pytest.param(PgBouncer, "cut", marks=pytest.mark.ci),
-    ],
+@variants(
+    "kind, failure",
+    itertools.product(DATABASE_SERVERS, ("freeze", "cut")),
+    ci=[(MariaDB, "freeze", "read"), (PgBouncer, "cut", "write")],
 )
 def sql_fence_frees_the_successor_of_a_pool(database, network, kind, failure):
     """a leader with five connections fails while one has the row and the others wait: they add no delay"""
@@ -353,12 +366,13 @@ def sql_fence_frees_the_successor_of_a_pool(database, network, kind, failure):
 
 
 @pytest.mark.case
-@pytest.mark.parametrize("kind", [PostgreSQL])
+@variants("kind", [PostgreSQL, PgBouncer])
 def sql_fence_waits_for_a_frozen_copy(database):
     """no timeout ends a client that freezes during COPY, but pg_terminate_backend does"""
     old = database.connect()
     old.begin()
-    old.run(BOOKING)
+    if not database.locking_read:
+        old.run(BOOKING)
     old.run("COPY results (epoch) FROM STDIN")
     with frozen(old.process), waiting_write(database.connect(), 8, seconds=TIMEOUT + 3):
         database.ask("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE query LIKE 'COPY%'")
@@ -366,26 +380,28 @@ def sql_fence_waits_for_a_frozen_copy(database):
 
 
 @pytest.mark.case
-@pytest.mark.parametrize("kind", [MariaDB])
+@variants("kind", DATABASE_SERVERS)
 def sql_fence_ends_a_refused_transaction(database):
-    """with the manual's further setting, a former leader that fails before its rollback does not keep the row"""
+    """a former leader that fails before its rollback keeps no lock, although MariaDB takes one for a refused update"""
     new = database.connect()
     assert new.write(8, "first")
     old = database.connect()
-    old.run(re.search(r"`(SET idle_readonly_.*?)`", pages.read("electd-recipes.7"))[1])
     old.begin()
     assert not old.passes(7)
     with frozen(old.process):
+        failed_at = time.monotonic()
         assert new.write(8, "second")
+        assert time.monotonic() - failed_at < LONGEST_WAIT
 
 
 @pytest.mark.case
-@pytest.mark.parametrize("kind", [SQLite])
+@variants("kind", [SQLite])
 def sql_fence_waits_for_a_frozen_process(database):
     """SQLite keeps the lock of a writer that freezes inside a transaction, and drops its write when it is killed"""
     old = database.connect()
     old.begin()
-    old.insert(7, "unfinished")
+    if not database.locking_read:
+        old.insert(7, "unfinished")
     with frozen(old.process), waiting_write(database.connect(), 8, seconds=2):
         old.process.kill()
     assert not database.connect().write(7, "repeated")
@@ -486,7 +502,7 @@ class Worker(threading.Thread):
 
 
 @pytest.mark.case
-@pytest.mark.parametrize("kind", DATABASE_SERVERS)
+@variants("kind", DATABASE_SERVERS)
 def a_store_refuses_late_writes(database, cluster, network):
     """leaders are killed, paused and cut off for two minutes: no write is late, and none is lost"""
     cluster.start()

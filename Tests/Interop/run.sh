@@ -64,8 +64,6 @@ if wanted sql_fence_ a_store_refuses_late_writes; then
     unpack "lib/postgresql/*/bin/initdb" "postgresql-$major" "postgresql-client-$major"
     need_libraries_of mariadb-server-core
     unpack sbin/mariadbd mariadb-server-core
-fi
-if wanted sql_fence_frees_the_successor_{of_a_pool,behind_pgbouncer}; then
     Packaging/need.sh python3-sqlalchemy
     need_libraries_of pgbouncer
     unpack sbin/pgbouncer pgbouncer

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Repeats one transaction in several threads, through SQLAlchemy's default pool, until the fence refuses it.
 
-The argument is a JSON object with the database's `url`, the `setup` of each connection, the statements `insert` and
-`fence`, the `epoch`, and the number of `threads`.
+The argument is a JSON object with the database's `url`, the `setup` of each connection, the statements of the
+`work`, that of the `fence`, the `epoch`, and the number of `threads`.
 """
 
 import json
@@ -29,8 +29,11 @@ def commit(*statements: str) -> None:
         try:
             with engine.begin() as connection:
                 for statement in [*statements, task["fence"]]:
-                    if connection.execute(sqlalchemy.text(statement), {"epoch": task["epoch"]}).rowcount == 0:
+                    result = connection.execute(sqlalchemy.text(statement), {"epoch": task["epoch"]})
+                    if result.rowcount == 0:
                         sys.exit("a newer leader has passed the fence")
+                    if result.returns_rows:
+                        time.sleep(0.05)  # time to think, so that a case can catch it before its first write
                 time.sleep(0.01)  # a slow network, so that the other threads queue up behind the fence
             return
         except sqlalchemy.exc.DBAPIError as error:
@@ -39,7 +42,7 @@ def commit(*statements: str) -> None:
 
 def write() -> None:
     while True:
-        commit(task["insert"])
+        commit(*task["work"])
 
 
 commit()

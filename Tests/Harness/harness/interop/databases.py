@@ -19,7 +19,9 @@ NOBODY = 65534
 AS_NOBODY = ["setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups"]
 
 # A write that every leader needs the same row for.
-BOOKING = "UPDATE account SET balance = balance + 1"
+BOOKING = "UPDATE account SET balance = balance + 1 WHERE id = 1"
+# The usual way to claim a row before writing it. MariaDB does not count it as a write.
+LOCKING_READ = "SELECT balance FROM account WHERE id = :account FOR UPDATE"
 
 
 class DatabaseError(Exception):
@@ -40,7 +42,8 @@ def is_lock_timeout(error):
 class Connection:
     """A process with one connection to a database."""
 
-    def __init__(self, kind, address, inside):
+    def __init__(self, kind, address, inside, opening=None):
+        self._opening = opening or printed("BEGIN;")[:1]
         # The drivers are Debian's, so they belong to Debian's Python.
         words = [*inside, "/usr/bin/python3", "-B", TEST_PROGRAMS / "sql_client.py", kind, address]
         self.process = subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
@@ -67,8 +70,10 @@ class Connection:
         self.send(statement)
         return self._answer()
 
-    def begin(self):
-        self.run(printed("BEGIN;")[0])
+    def begin(self, account=1):
+        """Begins a transaction. If that includes a locking read, it locks this account."""
+        for statement in self._opening:
+            self.run(statement.replace(":account", str(account)))
 
     def insert(self, epoch, note):
         self.run(f"INSERT INTO results (epoch, note) VALUES ({epoch}, '{note}')")
@@ -87,9 +92,11 @@ class Connection:
     def write(self, epoch, note=None):
         """Runs the whole transaction, with a booking if there is a note. Returns whether it was committed."""
         while True:
-            self.begin()
             try:
-                if note is not None:
+                if note is None:
+                    self.run(printed("BEGIN;")[0])
+                else:
+                    self.begin()
                     self.run(BOOKING)
                     self.insert(epoch, note)
                 return self.commit(epoch)
@@ -100,15 +107,21 @@ class Connection:
 
 
 class Database:
-    """A database on the last host of a network, with the fence and the tables `results` and `account`."""
+    """A database on the last host of a network, with the fence and the tables `results` and `account`.
+
+    With `locking_read`, its writers begin their work by reading an account in a way that locks it.
+    """
 
     # The beginnings of the printed settings: those to run once, and those for each connection.
     role_settings = None
     connection_settings = None
     # How a writer connects, if not as the owner does.
     writer_kind = None
+    # The beginning of a transaction with a locking read.
+    locking_opening = ("BEGIN", LOCKING_READ)
 
-    def __init__(self, directory, network):
+    def __init__(self, directory, network, locking_read=False):
+        self.locking_read = locking_read
         self.directory = directory / "database"
         self.log = directory / "database.log"
         self.address = network.addresses[-1]
@@ -127,7 +140,7 @@ class Database:
                 self.ask(statement)
             self.ask(f"CREATE TABLE results (id {self.serial} PRIMARY KEY, epoch bigint, note text)")
             self.ask("CREATE TABLE account (id integer PRIMARY KEY, balance bigint)")
-            self.ask("INSERT INTO account VALUES (1, 0)")
+            self.ask("INSERT INTO account VALUES (1, 0), (2, 0)")
         except BaseException:
             self._stack.close()
             raise
@@ -145,7 +158,8 @@ class Database:
     def connect(self, inside=None):
         """A writer's connection with the printed settings, from the host that `inside` enters."""
         kind = self.writer_kind or self.kind
-        connection = self._stack.enter_context(Connection(kind, self.address, inside or self.inside))
+        opening = self.locking_opening if self.locking_read else None
+        connection = self._stack.enter_context(Connection(kind, self.address, inside or self.inside, opening))
         for statement in self._connection_setup():
             connection.run(statement)
         return connection
@@ -157,7 +171,8 @@ class Database:
     def pooled_writer(self, inside, epoch, threads):
         """An application whose threads run the printed transaction again and again, through SQLAlchemy's pool."""
         _, fence, _ = printed("BEGIN;")
-        work = {"insert": "INSERT INTO results (epoch, note) VALUES (:epoch, 'pooled')", "fence": fence}
+        reads = [LOCKING_READ.replace(":account", "1")] if self.locking_read else []
+        work = {"work": [*reads, "INSERT INTO results (epoch, note) VALUES (:epoch, 'pooled')"], "fence": fence}
         task = {"url": self.url, "setup": self._connection_setup(), **work, "epoch": epoch, "threads": threads}
         words = [*inside, "/usr/bin/python3", "-B", TEST_PROGRAMS / "pooled_writer.py", json.dumps(task)]
         with running(*words, log=self.log.with_name("writers.log")) as process:
@@ -197,8 +212,9 @@ class PostgreSQL(Database):
         return (statement,) in self.ask("SELECT query FROM pg_stat_activity WHERE state = 'active'")
 
     def holders_and_waiters(self):
-        """How many connections rest in a transaction that has written, and how many wait for a lock."""
-        holds = "state = 'idle in transaction' AND backend_xid IS NOT NULL"
+        """How many connections rest after their locking read, or else after a write, and how many wait for a lock."""
+        has_locked = "query LIKE '%FOR UPDATE'" if self.locking_read else "backend_xid IS NOT NULL"
+        holds = f"state = 'idle in transaction' AND {has_locked}"
         counts = f"count(*) FILTER (WHERE {holds}), count(*) FILTER (WHERE wait_event_type = 'Lock')"
         return self.ask(f"SELECT {counts} FROM pg_stat_activity")[0]
 
@@ -261,13 +277,16 @@ class MariaDB(Database):
 
     def holders_and_waiters(self):
         waits = "trx_state = 'LOCK WAIT'"
-        counts = f"count(IF(trx_rows_modified > 0 AND NOT {waits}, 1, NULL)), count(IF({waits}, 1, NULL))"
+        has_locked = "trx_rows_locked > 0 AND trx_rows_modified = 0" if self.locking_read else "trx_rows_modified > 0"
+        counts = f"count(IF({has_locked} AND NOT {waits}, 1, NULL)), count(IF({waits}, 1, NULL))"
         return self.ask(f"SELECT {counts} FROM information_schema.innodb_trx")[0]
 
 
 class SQLite(Database):
     kind = "sqlite"
     serial = "integer"
+    # SQLite has no FOR UPDATE, and can only lock the whole database.
+    locking_opening = ("BEGIN IMMEDIATE", LOCKING_READ.removesuffix(" FOR UPDATE"))
 
     def _start(self):
         self.address = self.directory / "file"
