@@ -9,10 +9,11 @@
 # The arguments collect the units to start. Once the wait is active, a unit that requires it can restart at any time.
 set -- electd-wait-leader.service
 
-# If electd-wait-leader.service has given up at boot, the units that require it have never started.
+# If electd-wait-leader.service has given up at boot, the units that require it or the target have never started.
 if systemctl is-failed --quiet electd-wait-leader.service; then
+    waiting=$(systemctl show -P RequiredBy electd-wait-leader.service electd-online.target)
     # If a name contains a backslash, `systemctl show` quotes the name and doubles the backslash. tr(1) undoes both.
-    for unit in $(systemctl show -P RequiredBy electd-wait-leader.service | tr -d '"' | tr -s "\\\\"); do
+    for unit in $(printf %s "$waiting" | tr -d '"' | tr -s "\\\\"); do
         [ "$(systemctl show -P ActiveEnterTimestampMonotonic "$unit")" = 0 ] || continue
         if systemctl is-enabled --quiet "$unit"; then set -- "$@" "$unit"; fi
     done

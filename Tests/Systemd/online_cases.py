@@ -10,9 +10,10 @@ from harness.waiting import eventually
 
 SERVICE = "[Service]\nExecStart=sleep infinity\n"
 ATTACHED = "[Install]\nWantedBy=electd-online.target\n"
+AT_BOOT = f"After=electd-online.target\n{SERVICE}[Install]\nWantedBy=multi-user.target\n"
 FILES = {
-    "natural.service": "[Unit]\nWants=electd-online.target\nAfter=electd-online.target\n"
-    f"{SERVICE}[Install]\nWantedBy=multi-user.target\n",
+    "natural.service": f"[Unit]\nWants=electd-online.target\n{AT_BOOT}",
+    "strict.service": f"[Unit]\nRequires=electd-online.target\n{AT_BOOT}",
     "attached.service": SERVICE + ATTACHED,
     "talk.socket": f"[Socket]\nListenStream=127.0.0.1:7001\nAccept=yes\n{ATTACHED}",
 }
@@ -24,8 +25,8 @@ def active(machine: Machine) -> set[str]:
 
 @pytest.mark.case
 @pytest.mark.parametrize("leader", ["in-time", "late"])
-def wants_the_target(leader: str) -> None:
-    """the boot waits for a leader or a timeout, but attached units only for a leader; electd restarts none of them"""
+def waits_for_the_target(leader: str) -> None:
+    """Wants= waits for a leader or a timeout, Requires= and WantedBy= only for a leader; electd restarts no unit"""
     machine, *others = fleet.machines
     for name, text in FILES.items():
         machine.write(f"{UNITS}/{name}", text)
@@ -51,4 +52,4 @@ def wants_the_target(leader: str) -> None:
     machine.run("systemctl", "restart", "attached", check=True)
     assert not machine.is_active("electd"), "the restart of a unit has started electd"
     machine.run("dpkg", "--remove", "electd", check=True)
-    assert active(machine) == set(FILES), "the removal of electd has stopped a unit"
+    assert active(machine) >= set(FILES) - {"strict.service"}, "the removal has stopped a unit that can do without it"
