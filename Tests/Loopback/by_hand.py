@@ -136,6 +136,7 @@ def init_with_another_address():
     """Address= is published although the list is right, so init warns about it, and later the doctor names the line"""
     with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
         host, other, _ = cluster.hosts
+        host.prepare(cluster.members[:1])
         configure(host, "[Node]\n", f"[Node]\nAddress={other.endpoint}\n")
         assert f"add 'Listen={other.endpoint}'" in host.init(cluster.members[:1])[1]
         host.start()

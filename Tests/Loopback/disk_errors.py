@@ -43,7 +43,7 @@ def run(host, line, under=()):
     """Runs `electd`, or a command of electctl, on the files of a host. Returns the exit status and the errors."""
     words = [host.programs / "electd"] if line == "electd" else [host.programs / "electctl", *line.split()]
     if line == "init":
-        words += ["--member", f"{host.name}={host.endpoint}"]
+        words += ["--member", f"{host.name}={host.endpoint}", "--member", "n2=127.0.0.1:9"]
     command = [*under, *words, "--config", host.configuration]
     done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=PATIENCE)
     return done.returncode, done.stderr

@@ -170,11 +170,11 @@ def repeated_init_changes_nothing(single):
 
 
 @pytest.mark.case
-def init_may_follow_the_first_start(single):
+def init_may_follow_the_first_start(cluster):
     """a host that was started too early can still create a cluster"""
-    (host,) = single.hosts
-    does(host, "key", "generate", str(single.directory / "cluster.key"), ask=False)
+    host = cluster.hosts[0]
+    does(host, "key", "generate", str(cluster.directory / "cluster.key"), ask=False)
     host.start_and_wait()
     assert answer(host)["role"] == "unsure"
     host.kill()
-    assert single.start().page().epoch == 1
+    assert cluster.start().page().epoch == 1

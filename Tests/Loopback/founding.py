@@ -2,6 +2,8 @@
 """Hosts that run `electctl init` at every start, as the containers of docs/sidecar.adoc do."""
 
 import shutil
+import signal
+import time
 
 import pytest
 
@@ -22,6 +24,16 @@ def init(host: Host, listed: list[Host]) -> None:
     assert code == 0, text
 
 
+def prepare_alone(host: Host) -> None:
+    """Makes the state that earlier releases prepared from a list of one name.
+
+    This founder waits for no other host, so only its listening keeps it from creating a second cluster."""
+    code, text = host.create(inside=["env", f"ELECTD_CONF_CLUSTER_KEY={host.directory}/unused.key"])
+    assert code == 0, text
+    (host.directory / "unused.key").unlink()
+    (host.state / "new-cluster").unlink()
+
+
 def cluster_of(host: Host) -> str:
     """Waits until the host has created a cluster or heard of one, and returns its ID."""
     eventually(f"{host.name} answers", lambda: host.electctl("status")[0] in (0, 4))
@@ -40,6 +52,38 @@ def grow(listed: list[Host], later: list[Host], voters: int) -> str:
 
 
 @pytest.mark.case
+@pytest.mark.slow
+@pytest.mark.parametrize("way", ["late", "moved", "moved-with-join"])
+def list_of_one_never_leads_alone(way: str) -> None:
+    """a container that began with one name starts with its volume; without it, it joins, or waits and says why"""
+    with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
+        first, *later = cluster.hosts
+        original = grow([first], later, voters=3)
+        hand_over(first, later[0])
+        init(first, [first])
+        lose_volume(first)
+        if way == "late":
+            for host in later:
+                host.send(signal.SIGSTOP)
+        else:
+            [first.endpoint] = loopback(1)
+            configure(first, f"[Cluster]\nJoin={later[0].endpoint}" if way == "moved-with-join" else "")
+        for _ in range(2):
+            first.kill()
+            code, text = first.init([f"{first.name}={first.endpoint}"])
+            assert code == 5, text
+            first.start_and_wait()
+            time.sleep(2)  # a founder would have stopped listening
+            assert first.status()["role"] != "leader"
+        for host in later:
+            host.send(signal.SIGCONT)
+        if way == "moved":
+            assert "electctl join" in first.status()["text"] and not first.status()["cluster_id"]
+        else:
+            assert cluster_of(first) == original
+
+
+@pytest.mark.case
 @pytest.mark.parametrize("leads", [True, pytest.param(False, marks=pytest.mark.slow)], ids=["leader", "follower"])
 def first_host_loses_its_volume(leads: bool) -> None:
     """the only listed host returns long before its lease ends, and twice in a row, but creates no second cluster"""
@@ -50,7 +94,7 @@ def first_host_loses_its_volume(leads: bool) -> None:
             hand_over(first, later[0])
         for _ in range(1 if leads else 2):
             lose_volume(first)
-            init(first, [first])
+            prepare_alone(first)
             first.start()
             assert cluster_of(first) == original
 
@@ -66,7 +110,7 @@ def leader_fails_too() -> None:
         cluster.agreed()
         later[0].kill()
         lose_volume(first)
-        init(first, [first])
+        prepare_alone(first)
         first.start()
         assert cluster_of(first) == original
 
@@ -100,7 +144,7 @@ def retired_host_returns() -> None:
         first.ended()
         lose_volume(first)
         configure(first, f"[Cluster]\nJoin={later[0].endpoint}")
-        init(first, [first])
+        prepare_alone(first)
         first.start()
         assert cluster_of(first) == original
 
@@ -112,7 +156,8 @@ def silent_address_in_join() -> None:
     with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
         first, absent, _ = cluster.hosts
         configure(first, f"[Cluster]\nJoin={absent.endpoint}")
-        init(first, [first])
+        does(first, "key", "generate", str(cluster.directory / "cluster.key"), ask=False)
+        prepare_alone(first)
         first.start()
         cluster_of(first)
         assert does(first, "wait-leader", "--print", "name") == first.name
@@ -123,11 +168,11 @@ def only_create_skips_the_wait() -> None:
     """`create` marks its key as new, and `init` drops that mark along with a lost identity"""
     with Cluster(PROGRAMS) as cluster:
         host = cluster.hosts[0]
-        does(host, "create", "test", "--force", "--config", str(host.configuration), ask=False)
+        assert host.create()[0] == 0
         assert (host.state / "new-cluster").exists()
         for name in "identity", "record":
             (host.state / name).unlink()
-        init(host, [host])
+        init(host, cluster.hosts)
         assert not (host.state / "new-cluster").exists()
 
 

@@ -153,7 +153,9 @@ def arrange_files(situation, rows, host, key):
         case "the host was prepared with another list":
             prepare("db1=10.0.0.1", "db2=10.0.0.2")
         case "electd runs":
-            prepare(f"db1={host.endpoint}")
+            shutil.rmtree(host.state)
+            key.unlink()
+            host.prepare([f"db1={host.endpoint}"])
             host.start()
             does(host, "wait-leader")
         case "one file was lost":

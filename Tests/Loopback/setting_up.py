@@ -308,17 +308,22 @@ def setup_finds_a_mounted_secret():
     """init and join use the credential and write no key, whereas create and a token with another key are refused"""
     with new_hosts() as (first, second, third):
         key, other = (first.electctl("key", "generate", "-", ask=False)[1] for _ in range(2))
-        secret = mount_secret(first, key)
-        first.configuration.write_text(f"[Cluster]\nName=prod\n[Node]\nName={first.name}\n[Election]\nLease=2s\n")
-        refused(first, "create prod", "", "to create another, run 'electctl init'")
-        made = json.loads(run(first, f"init --json --member {first.name}={first.endpoint}").stdout)
-        assert (made["key_file"], made["key_made"]) == (str(secret), False)
-        start(first)
+        for host in first, second:
+            mount_secret(host, key)
+            host.configuration.write_text(f"[Cluster]\nName=prod\n[Node]\nName={host.name}\n[Election]\nLease=2s\n")
+        refused(first, "create prod", "", "to create another, run 'electctl init' with a list of three hosts")
+        refused(first, f"init --member {first.name}={first.endpoint}", "", "to create a cluster, list three hosts")
+        members = " ".join(f"--member {host.name}={host.endpoint}" for host in (first, second))
+        for host in first, second:
+            made = json.loads(run(host, f"init --json {members}").stdout)
+            assert (made["key_file"], made["key_made"]) == (str(host.directory / "cluster.key"), False)
+            start(host)
         assert first.electctl("wait-leader")[0] == 0
         token = run(first, "token").stdout
-        mount_secret(second, key)
-        assert "n2 is an observer of prod" in set_up(second, "join", token).stderr
         refused(third, "join", token, f"{mount_secret(third, other)} has another cluster key")
+        (third.directory / "cluster.key").unlink()
+        mount_secret(third, key)
+        assert "n3 is a voter of prod" in set_up(third, "join", token).stderr
 
 
 @pytest.mark.case
@@ -328,5 +333,6 @@ def init_ignores_an_empty_credential():
         (other.directory / "cluster.key").write_text("\n")
         host.inside += [f"CREDENTIALS_DIRECTORY={other.directory}"]
         host.configuration.write_text(f"[Cluster]\nName=prod\n[Node]\nName={host.name}\n")
-        assert json.loads(run(host, f"init --json --member {host.name}={host.endpoint}").stdout)["key_made"]
+        members = " ".join(f"--member {one.name}={one.endpoint}" for one in (host, other))
+        assert json.loads(run(host, f"init --json {members}").stdout)["key_made"]
         start(host)

@@ -202,6 +202,19 @@ def job_beside_the_sidecar():
 
 
 @pytest.mark.case
+@pytest.mark.example("sidecar", "install -d -o 4711 /run/electd\npodman")
+def single_container_for_development():
+    """it leads without a mounted key or a network, and keeps its cluster at a restart"""
+    with prepared_hosts() as hosts:
+        hosts.run(4, example("sidecar", "install -d -o 4711 /run/electd\npodman"))
+        assert hosts.run(4, example("sidecar", "podman run --rm ")) == "dev"
+        first = hosts.status(4)
+        hosts.podman("restart db4")
+        assert hosts.run(4, example("sidecar", "podman run --rm ")) == "dev"
+        assert hosts.status(4)["cluster_id"] == first["cluster_id"]
+
+
+@pytest.mark.case
 def containers_with_a_token():
     """without a secret, create and join set up containers that keep the key in their volumes"""
     settings = "CREDENTIALS_DIRECTORY=/none\nELECTD_CONF_CLUSTER_KEY=/var/lib/electd/cluster.key\n"

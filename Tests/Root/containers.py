@@ -31,7 +31,7 @@ def time_namespaces():
             reader = str(cluster.directory / "reader")
             command("cc", "-xc", "-", "-I", str(ROOT / "Packaging/dev"), "-o", reader, given=READER)
             host = cluster.hosts[0]
-            host.init(cluster.members[:1])
+            host.prepare(cluster.members[:1])
             host.start()
             does(host, "wait-leader")
             for offset, clock in clocks.items():

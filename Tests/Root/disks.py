@@ -175,7 +175,7 @@ def remove_checksums(host: Host) -> None:
 
 @contextlib.contextmanager
 def alone_on_btrfs():
-    """A cluster of one host, before `electctl init`."""
+    """A cluster of one host, before `electctl create`."""
     with contextlib.ExitStack() as stack:
         cluster = stack.enter_context(Cluster(PROGRAMS, [f"127.0.0.1:{free_ports(1)[0]}"]))
         (host,) = cluster.hosts
@@ -198,7 +198,7 @@ def record_on_btrfs_is_converted() -> None:
     """a start gives checksums to a record that lacks them, and a crash at any step loses nothing"""
     with alone_on_btrfs() as (cluster, host):
         cluster.prepare()
-        assert has_checksums(host), "init has created a record without checksums"
+        assert has_checksums(host), "create has made a record without checksums"
         restart(host)
         daemon = [host.programs / "electd", "--config", host.configuration]
         new = host.state / ".record.new"

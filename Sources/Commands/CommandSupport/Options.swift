@@ -127,7 +127,7 @@ extension Failure {
 
     package init(_ error: BootstrapError) {
         switch error {
-        case .isMember, .isPrepared, .isJoining, .wasRemoved, .inUse, .notMounted:
+        case .isMember, .isPrepared, .isJoining, .isUnprepared, .wasRemoved, .inUse, .notMounted:
             self.init(.refused, error.description)
         case .unusable: self.init(.failure, error.description)
         case .system(let cause): self.init(cause)

@@ -58,7 +58,7 @@ package struct InitCommand: ParsableCommand {
         try configuration.requireWritableDefaults(for: host.file)
         let path = configuration.stateDirectory
         // Prepare the state first, so that no new key is created if the command is refused.
-        let founding = try list.prepare(configuration.nodeName, at: path)
+        let founding = try prepare(configuration.nodeName, from: list, at: path)
         if founding.isNew, host.stateDir == nil { try Service(reading: host.file)?.bind(path) }
         let ofService: String? = host.file.belongsToService ? configuration.keySource : nil
         let key = KeyFile.ownCredential ?? ofService ?? configuration.clusterKeyPath
@@ -85,12 +85,38 @@ package struct InitCommand: ParsableCommand {
             )
         }
         if founding.isNew {
-            let hosts = members.count == 1 ? "here" : "on all \(members.count) hosts"
-            lines.append("created \(path) for \(founding.node): start electd \(hosts)")
+            lines.append(
+                "created \(path) for \(founding.node): start electd on all \(members.count) hosts"
+            )
         } else {
             lines.append("\(path) already exists with the same members; nothing was changed")
         }
         standardOutput(lines: lines)
+    }
+
+    /// A lone founder waits for no other host, so it would lead a second cluster if it ran this command
+    /// again after losing its state. A list of one is therefore accepted only for an existing state
+    /// (R20, who may found).
+    private func prepare(_ name: String, from list: InitialList, at path: String) throws(Failure)
+        -> BootstrapResult
+    {
+        do {
+            let mayBeNew: Bool = members.count > 1
+            return try prepareToBootstrap(at: path, name: name, list: list, mayBeNew: mayBeNew)
+        } catch {
+            guard case .isUnprepared = error else { throw Failure(error) }
+            // `create` refuses a mounted key.
+            let create: String =
+                KeyFile.ownCredential == nil ? "run \(command: "electctl create"), or " : ""
+            throw Failure(
+                .refused,
+                """
+                a list of one member is refused, because this host would lead a second cluster after \
+                losing its state: to create a cluster, \(create)list three hosts; to enter one, run \
+                \(command: "electctl join"), or start electd with Join=
+                """
+            )
+        }
     }
 
     /// Returns false if there is a key already.
@@ -120,12 +146,9 @@ extension InitialList {
     }
 
     /// Creates the state directory with which one of these members bootstraps the cluster.
-    @discardableResult
-    func prepare(_ name: String, at path: String, isKeyNew: Bool = false) throws(Failure)
-        -> BootstrapResult
-    {
+    func prepare(_ name: String, at path: String, isKeyNew: Bool) throws(Failure) {
         do {
-            return try prepareToBootstrap(at: path, name: name, list: self, isKeyNew: isKeyNew)
+            _ = try prepareToBootstrap(at: path, name: name, list: self, isKeyNew: isKeyNew)
         } catch {
             throw Failure(error)
         }

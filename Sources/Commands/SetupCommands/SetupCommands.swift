@@ -104,7 +104,8 @@ package struct CreateCommand: ParsableCommand {
             // `leave` cannot take a mounted secret away.
             let command =
                 KeyFile.ownCredential == nil
-                ? "\(command: "electctl leave") first" : "\(command: "electctl init")"
+                ? "\(command: "electctl leave") first"
+                : "\(command: "electctl init") with a list of three hosts"
             throw Failure(
                 .refused,
                 """

@@ -20,6 +20,8 @@ public enum BootstrapError: Error, Equatable, Sendable, CustomStringConvertible 
     case isPrepared(path: String, asName: String, members: [String])
     /// A running daemon created the directory, and waits to join a cluster.
     case isJoining(path: String)
+    /// The directory has not been prepared, and the caller does not allow that.
+    case isUnprepared(path: String)
     /// The host was removed from its cluster; a message with what to do.
     case wasRemoved(String)
     case unusable(path: String, reason: String)
@@ -43,6 +45,7 @@ public enum BootstrapError: Error, Equatable, Sendable, CustomStringConvertible 
         case .isJoining(let path):
             "\(path): electd was started before init, and waits to join a cluster; to create one "
                 + "instead, stop electd, run init again, and start electd"
+        case .isUnprepared(let path): "\(path) has not been prepared"
         case .wasRemoved(let message): message
         case .unusable(let path, let reason): "\(path): \(reason)"
         case .inUse(let message): message
@@ -61,19 +64,23 @@ public enum BootstrapResult: Hashable, Sendable {
 /// Creates the state directory of one of a new cluster's first members. The parent directory must
 /// exist.
 ///
-/// - Parameter isKeyNew: whether the caller makes the cluster key. The daemon then need not listen for
-///   an existing cluster (R10, founding).
+/// - Parameters:
+///   - isKeyNew: whether the caller makes the cluster key. The daemon then need not listen for an
+///     existing cluster (R10, founding).
+///   - mayBeNew: if false, only a directory that needs no change is accepted.
 public func prepareToBootstrap(
     at path: String,
     name: String,
     list: InitialList,
-    isKeyNew: Bool = false
+    isKeyNew: Bool = false,
+    mayBeNew: Bool = true
 ) throws(BootstrapError) -> BootstrapResult {
     if let point = MountPoint.nearestUnmounted(above: path),
         (try? FileIdentity("\(path)/\(StateFile.record.name)")) == nil
     {
         throw .notMounted(path: path, point: point)
     }
+    guard mayBeNew || FileSystem.exists(path) else { throw .isUnprepared(path: path) }
     let directory: Directory
     do throws(SystemError) {
         directory = try Directory.create(path, mode: 0o700)
@@ -106,16 +113,18 @@ public func prepareToBootstrap(
         if founders == nil { try? list.write(in: directory) }
         return found
     }
+    let damage: String? =
+        switch stored {
+        case .none, .whole: nil
+        case .lost(let lost): "\(lost.reason); move this directory away first"
+        case .unreadable(let reason): reason.description
+        }
+    if damage == nil, !mayBeNew { throw .isUnprepared(path: path) }
     if let inUse {
         guard case .whole = stored else { throw .inUse(inUse.description) }
         throw .isJoining(path: path)
     }
-    switch stored {
-    case .none, .whole: break
-    case .lost(let lost):
-        throw .unusable(path: path, reason: "\(lost.reason); move this directory away first")
-    case .unreadable(let reason): throw .unusable(path: path, reason: reason.description)
-    }
+    if let damage { throw .unusable(path: path, reason: damage) }
     do throws(SystemError) {
         // An earlier setup, or a daemon that was started before `init`, has left these files.
         for file in [StateFile.record, .identity, .wantedCluster, .newCluster] {

@@ -79,10 +79,14 @@ class Host:
         listed = [word for member in members for word in ("--member", member)]
         return self.electctl("init", "--config", str(self.configuration), *listed, ask=False)
 
+    def create(self, inside: list[str] | None = None) -> tuple[int, str]:
+        """Runs `electctl create`, which alone prepares a cluster of one. Returns the exit status and the output."""
+        return self.electctl("create", "test", "--force", "--config", str(self.configuration), ask=False, inside=inside)
+
     def prepare(self, members: list[str]) -> None:
-        """Runs `electctl init` for a cluster whose key is new, so that the daemon need not listen for an older one."""
-        code, text = self.init(members)
-        assert code == 0, f"electctl init of {self.name} exits with {code}: {text}"
+        """Prepares a cluster whose key is new, so that the daemon need not listen for an older one."""
+        code, text = self.create() if len(members) == 1 else self.init(members)
+        assert code == 0, f"preparing {self.name} fails with {code}: {text}"
         mark, directory = self.state / "new-cluster", self.state.stat()
         mark.touch(0o600)
         os.chown(mark, directory.st_uid, directory.st_gid)

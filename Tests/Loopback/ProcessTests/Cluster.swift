@@ -65,11 +65,11 @@ final class Cluster {
         }
     }
 
-    /// Runs `electctl init` on every host.
+    /// Prepares the state of every host.
     func prepare() throws {
         for host in hosts {
-            let code = try host.runInit()
-            guard code.status == 0 else { throw Failure("init: \(code.text)") }
+            let code = try host.prepare()
+            guard code.status == 0 else { throw Failure(code.text) }
             // The key is new, so the daemon need not listen for an older cluster.
             try Data().write(to: URL(filePath: "\(host.state)/new-cluster"))
         }

@@ -73,10 +73,12 @@ final class Host {
         return last
     }
 
-    /// Runs `electctl init`.
-    func runInit() throws -> (status: Int32, text: String) {
-        let arguments = ["init", "--config", configuration] + members.flatMap { ["--member", $0] }
-        return try run("electctl", arguments)
+    /// Runs `electctl init`, or `create` for a cluster of one.
+    func prepare() throws -> (status: Int32, text: String) {
+        let command =
+            members.count == 1
+            ? ["create", "test", "--force"] : ["init"] + members.flatMap { ["--member", $0] }
+        return try run("electctl", command + ["--config", configuration])
     }
 
     /// Runs a program to its end.

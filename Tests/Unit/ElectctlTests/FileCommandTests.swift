@@ -82,7 +82,8 @@ struct FileCommandTests {
         let paths = "[Paths]\nRuntime=\(directory.path)/run\n"
         let text = "[Cluster]\nName=c\nKey=\(key)\n[Node]\nName=db1\n\(paths)"
         let file = try directory.replace("init.conf", with: Array(text.utf8))
-        let call = "init --member db1=10.0.0.1 --config \(file) --state-dir \(state) --json"
+        let list = "--member db1=10.0.0.1 --member db2=10.0.0.2"
+        let call = "init \(list) --config \(file) --state-dir \(state) --json"
         func said(_ output: String) throws -> (made: Made, status: Substring) {
             let lines = output.split(separator: "\n")
             try #require(lines.count == 2, "\(output)")
@@ -96,10 +97,29 @@ struct FileCommandTests {
         let again = try said(try electctl(call))
         #expect(again.status == "exit 0" && again.made.node == first.made.node)
         #expect(!again.made.state_made && !again.made.key_made)
-        let other = try electctl("\(call) --member db2=10.0.0.2")
+        let other = try electctl("\(call) --member db3=10.0.0.3")
         #expect(
             other.hasPrefix("electctl: \(state) was prepared before") && other.hasSuffix("exit 5\n")
         )
+    }
+
+    @Test(
+        "init refuses a list of one, creates nothing, and advises create unless the key is mounted",
+        arguments: [false, true]
+    )
+    func listOfOne(isMounted: Bool) throws {
+        let paths = "[Paths]\nState=\(directory.path)/state\nRuntime=\(directory.path)/run\n"
+        let text = "[Cluster]\nName=c\nKey=\(directory.path)/new.key\n[Node]\nName=db1\n\(paths)"
+        let file = try directory.replace("init.conf", with: Array(text.utf8))
+        _ = try electctl("key generate \(directory.path)/cluster.key")
+        let said = try electctl(
+            "init --member db1=10.0.0.1 --config \(file)",
+            environment: isMounted ? "CREDENTIALS_DIRECTORY=\(directory.path)" : ""
+        )
+        #expect(said.contains("list three hosts") && said.hasSuffix("\nexit 5\n"), "\(said)")
+        #expect(said.contains("'electctl create'") == !isMounted, "\(said)")
+        let names = try FileManager.default.contentsOfDirectory(atPath: directory.path)
+        #expect(names.sorted() == ["cluster.key", "init.conf"])
     }
 
     /// What `init --json` prints.
