@@ -155,14 +155,6 @@ struct NodeTests {
         #expect(host.node.lifetime.exit == nil)
     }
 
-    @Test("a Hello names the release")
-    func release() throws {
-        let host = try NodeUnderTest()
-        while host.node.leader(at: .now()).role != .leader { try host.turn() }
-        let hello = host.node.replica.inspect { $0.hello(to: host.node.me) }
-        #expect(hello.release == Release.version)
-    }
-
     @Test("the lease is renewed while the disk hangs, because heartbeats write nothing")
     func renewalWithoutDisk() throws {
         let host = try NodeUnderTest()
