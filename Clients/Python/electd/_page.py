@@ -228,13 +228,13 @@ os.register_at_fork(after_in_child=_cached_clock.cache_clear)
 
 
 @functools.cache
-def _libc() -> ctypes.CDLL:
+def libc() -> ctypes.CDLL:
     return ctypes.CDLL(None)
 
 
 def _file_system(descriptor: int) -> int:
     """Returns the type of the file system, as fstatfs(2) has it in the first word, or 0."""
     answer = ctypes.create_string_buffer(256)
-    if _libc().fstatfs(descriptor, answer) != 0:
+    if libc().fstatfs(descriptor, answer) != 0:
         return 0
     return int.from_bytes(answer.raw[:4], "little")

@@ -1,21 +1,25 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Waits for a leader. electd does the waiting if this process may ask it, and otherwise the public files are polled."""
+"""Waits for a leader. electd does the waiting if this process may ask it, and otherwise the public files are read."""
 
 from __future__ import annotations
 
+import contextlib
 import dataclasses
 import math
 import time
 from typing import Any
 
 from ._calls import Error, Steps, ask, deadline, is_forbidden, is_temporary, pause
-from ._files import POLL, PublicFiles
+from ._changes import Changes
+from ._files import PublicFiles
 from ._page import now
 
 # The share of a lease on which a leader relies, because each clock's rate may be off by 10% (ClockBound.swift).
 _COUNTED_SHARE = 0.9 / 1.1
 # Seconds between two reads while only the validity is missing, which is longest just after a renewal.
 _RENEWAL_POLL = 0.01
+# Seconds after which the files are read anyway, because nothing announces that their directory was moved away.
+_LONGEST_SLEEP = 1
 
 
 @dataclasses.dataclass(frozen=True)
@@ -29,17 +33,18 @@ class LeaderWait:
 
     def answer(self, socket: str, timeout: float | None) -> Steps[dict[str, Any]]:
         end = deadline(timeout)
-        while True:
-            try:
-                return (yield from self._ask(socket, end))
-            except Error as error:
-                if not is_temporary(error):
-                    raise
-                if time.monotonic() >= end:
-                    raise Error("TimedOut", f"there was no matching leader in time: {error}") from None
-            yield pause(end)
+        with contextlib.closing(Changes(socket)) as changes:
+            while True:
+                try:
+                    return (yield from self._ask(socket, changes, end))
+                except Error as error:
+                    if not is_temporary(error):
+                        raise
+                    if time.monotonic() >= end:
+                        raise Error("TimedOut", f"there was no matching leader in time: {error}") from None
+                yield pause(end)
 
-    def _ask(self, socket: str, end: float) -> Steps[dict[str, Any]]:
+    def _ask(self, socket: str, changes: Changes, end: float) -> Steps[dict[str, Any]]:
         left = max(0.001, end - time.monotonic())
         parameters = {**dataclasses.asdict(self), "timeout_ms": None if left == math.inf else round(left * 1000)}
         try:
@@ -49,9 +54,9 @@ class LeaderWait:
             if not is_forbidden(error):
                 raise
             files = PublicFiles(socket, error)
-        return (yield from self._poll(files, end))
+        return (yield from self._read(files, changes, end))
 
-    def _poll(self, files: PublicFiles, end: float) -> Steps[dict[str, Any]]:
+    def _read(self, files: PublicFiles, changes: Changes, end: float) -> Steps[dict[str, Any]]:
         self._check_parameters()
         while True:
             status = files.status()
@@ -59,10 +64,9 @@ class LeaderWait:
             if is_wanted and status["valid_until_boottime_ns"] - now() > (self.min_validity_ms or 0) * 10**6:
                 return status
             self._check_lease(status)
-            left = end - time.monotonic()
-            if left <= 0:
+            if time.monotonic() >= end:
                 raise Error("TimedOut", f"there was no matching leader in time: {status['text']}")
-            yield None, min(left, _RENEWAL_POLL if is_wanted else POLL)
+            yield from changes.sleep_until(min(end, deadline(_RENEWAL_POLL if is_wanted else _LONGEST_SLEEP)))
 
     def _names_wanted_leader(self, status: dict[str, Any]) -> bool:
         if status["role"] == "unsure" or status["epoch"] <= (self.after_epoch or 0):

@@ -9,14 +9,18 @@ import dataclasses
 import errno
 import gc
 import json
+import multiprocessing
 import os
 import pickle
+import shutil
 import socket
 import struct
 import tempfile
+import threading
 import uuid
 from pathlib import Path
 from typing import Any, Callable, Iterator
+from unittest import mock
 
 import pytest
 
@@ -29,6 +33,7 @@ try:
 except FileNotFoundError:
     pytest.skip("the table is only in electd's source tree", allow_module_level=True)
 BOOT_ID = Path("/proc/sys/kernel/random/boot_id").read_text().strip()
+LONG = 30
 
 
 @pytest.fixture
@@ -168,3 +173,74 @@ def test_no_descriptor_is_kept(path: Path, query: Callable[..., Any], monkeypatc
         assert os.listdir("/proc/self/fd") == before
     finally:
         gc.enable()
+
+
+def replace_with_new_epoch(directory: Path) -> None:
+    publish(directory, {"status": {"epoch": 8}, "page": {"epoch": 8}})
+    Path(shutil.copy(directory / "status.json", directory / "new")).replace(directory / "status.json")
+
+
+def inotify_instances() -> int:
+    return sum("anon_inode:inotify" in str(descriptor.resolve()) for descriptor in Path("/proc/self/fd").iterdir())
+
+
+def follow_with_threads(path: Path) -> None:
+    next(view for view in electd.follow(socket=path, stop=threading.Event()) if view.epoch == 8)
+
+
+def follow_with_asyncio(path: Path) -> None:
+    async def follow() -> None:
+        async for view in electd.aio.follow(socket=path):
+            if view.epoch == 8:
+                return
+
+    asyncio.run(follow())
+
+
+def wait_as_a_stranger(path: Path) -> None:
+    with mock.patch("socket.socket.connect", side_effect=PermissionError(errno.EACCES, "Permission denied")):
+        electd.wait_leader(after_epoch=7, socket=path)
+
+
+@pytest.mark.parametrize("wait", [follow_with_threads, follow_with_asyncio, wait_as_a_stranger])
+def test_a_reader_sleeps_until_the_file_is_replaced(
+    path: Path, wait: Callable[[Path], None], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("electd._wait._LONGEST_SLEEP", 2 * LONG)
+    with mock.patch.object(_files._Reader, "read", autospec=True, side_effect=_files._Reader.read) as read:
+        reader = threading.Thread(target=wait, args=[path], daemon=True)
+        reader.start()
+        reader.join(0.35)
+        assert read.call_count <= 2, "once before it watches the file, and once afterwards"
+    assert reader.is_alive()
+    replace_with_new_epoch(path.parent)
+    reader.join(LONG)
+    assert not reader.is_alive()
+    assert inotify_instances() == 0
+
+
+def test_a_forked_child_follows_with_its_own_inotify_instance(path: Path) -> None:
+    views = electd.follow(socket=path)
+    next(views)
+    publish(path.parent, {"status": {"epoch": 1}, "page": {"epoch": 1}})
+    assert next(views).epoch == 1
+    assert inotify_instances() == 1
+    replace_with_new_epoch(path.parent)
+
+    def continue_in_the_child() -> None:
+        assert inotify_instances() == 0
+        assert next(views).epoch == 8
+        assert inotify_instances() == 1
+
+    child = multiprocessing.get_context("fork").Process(target=continue_in_the_child, daemon=True)
+    child.start()
+    child.join(LONG)
+    assert child.exitcode == 0
+    assert next(views).epoch == 8
+
+
+def test_a_follower_needs_no_socket(path: Path) -> None:
+    """It is missing during a planned restart. However, the files never stand in for a socket with another name."""
+    path.unlink()
+    assert next(electd.follow(socket=path)).leader
+    assert not next(electd.follow(socket=path.with_name("other.sock"))).leader
