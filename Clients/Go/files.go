@@ -14,7 +14,6 @@ import (
 )
 
 const (
-	pollInterval    = 100 * time.Millisecond
 	longestStatus   = 16 << 20
 	mostParsedFiles = 16
 )
@@ -46,9 +45,29 @@ func readFiles(socket string, needsTimes bool) (s status, isCertain bool, err er
 	if err != nil {
 		return status{}, false, err
 	}
+	return files.read(needsTimes)
+}
+
+// followedStatus is like readFiles without the times, but the socket may be missing, because a follower
+// keeps the leader through a planned restart of electd.
+func followedStatus(socket string) (s status, isCertain bool) {
+	files, err := filesBeside(socket)
+	if err != nil {
+		return status{}, false
+	}
+	if !files.hasSocket {
+		files.isUsualSocket = hasUsualName(socket)
+	}
+	s, isCertain, _ = files.read(false)
+	return s, isCertain
+}
+
+func hasUsualName(socket string) bool { return filepath.Base(socket) == "electd.sock" }
+
+func (f publicFiles) read(needsTimes bool) (s status, isCertain bool, err error) {
 	var began time.Duration
 	for {
-		s, page, err := files.readBoth(needsTimes)
+		s, page, err := f.readBoth(needsTimes)
 		if err != nil {
 			return status{}, false, err
 		}
@@ -58,7 +77,7 @@ func readFiles(socket string, needsTimes bool) (s status, isCertain bool, err er
 		s.ValidUntil = s.confirmedUntil(page)
 		now := boottime()
 		if now < s.ValidUntil {
-			return s, files.isUsualSocket && page.Decree == s.Decree, nil
+			return s, f.isUsualSocket && page.Decree == s.Decree, nil
 		}
 		// An answer that has expired during the reading may show only that this process was paused.
 		if s.ValidUntil <= began {
@@ -86,6 +105,7 @@ func (f publicFiles) readBoth(needsTimes bool) (s status, page leasePage, err er
 			if err == nil {
 				file.close()
 			}
+			s.revision = last.revision
 			return s, page, err
 		}
 	}
@@ -132,23 +152,19 @@ func unusable(err, refused error) error {
 	return fmt.Errorf("cannot use the status files (%w), and cannot %v", err, refused)
 }
 
-func (f publicFiles) open(name string) (publicFile, error) {
-	directory, _ := filepath.Split(f.socket)
-	file, err := openUntrusted(directory + name)
-	if err == nil && f.hasSocket && file.owner != f.owner {
-		file.close()
-		return publicFile{}, &os.PathError{Op: "open", Path: directory + name, Err: errOtherOwner}
-	}
-	return file, err
+func pathBeside(socket, name string) string {
+	directory, _ := filepath.Split(socket)
+	return directory + name
 }
 
-// lastStatus returns the contents of status.json, however old they are. Its maps and slices are shared.
-func lastStatus(socket string) (status, error) {
-	files, err := filesBeside(socket)
-	if err != nil {
-		return status{}, err
+func (f publicFiles) open(name string) (publicFile, error) {
+	path := pathBeside(f.socket, name)
+	file, err := openUntrusted(path)
+	if err == nil && f.hasSocket && file.owner != f.owner {
+		file.close()
+		return publicFile{}, &os.PathError{Op: "open", Path: path, Err: errOtherOwner}
 	}
-	return files.readStatus(0)
+	return file, err
 }
 
 // readStatus also notes the revision that the lease page had before this call, unless that is 0.

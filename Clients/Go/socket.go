@@ -16,6 +16,8 @@ import (
 
 const reconnectDelay = 100 * time.Millisecond
 
+var errNoReply = errors.New("it does not reply")
+
 // A connection makes Varlink calls: JSON objects that each end with a NUL byte.
 type connection struct {
 	socket net.Conn
@@ -64,7 +66,7 @@ func (c *connection) send(call map[string]any) error {
 func (c *connection) receive(result any) error {
 	message, err := c.reader.ReadBytes(0)
 	if errors.Is(err, os.ErrDeadlineExceeded) {
-		return errors.New("it does not reply")
+		return errNoReply
 	}
 	if err != nil {
 		return fmt.Errorf("the connection has ended: %w", err)

@@ -7,7 +7,6 @@ import (
 	"io"
 	"net"
 	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"syscall"
@@ -83,7 +82,7 @@ func filesBeside(socket string) (publicFiles, error) {
 	if err != nil {
 		return publicFiles{}, &os.PathError{Op: "stat", Path: socket, Err: err}
 	}
-	isUsual := kind == syscall.S_IFSOCK && filepath.Base(socket) == "electd.sock"
+	isUsual := kind == syscall.S_IFSOCK && hasUsualName(socket)
 	return publicFiles{socket: socket, owner: entry.Uid, hasSocket: true, isUsualSocket: isUsual}, nil
 }
 

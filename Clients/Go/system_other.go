@@ -5,6 +5,7 @@
 package electd
 
 import (
+	"context"
 	"net"
 	"os"
 	"time"
@@ -36,3 +37,9 @@ func fileIdentity(string) string { return "" }
 func missingGroup(string) string { return "" }
 
 func hasInput(net.Conn) bool { return false }
+
+type changes struct{ path string }
+
+func (*changes) sleepUntil(ctx context.Context, end time.Time) { sleep(ctx, time.Until(end)) }
+
+func (*changes) close() {}

@@ -4,17 +4,13 @@ package electd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
-	"reflect"
 	"time"
 )
 
-const (
-	replyTimeout      = 5 * time.Second
-	shortestRefresh   = 20 * time.Millisecond
-	shortestReplyTime = 100 * time.Millisecond
-)
+const replyTimeout = 5 * time.Second
 
 // A Member is a host of the cluster.
 type Member struct {
@@ -59,139 +55,32 @@ func GetView(ctx context.Context, options ...Option) (View, error) {
 
 // askForStatus asks the socket, or reads the status files if the socket is forbidden.
 func askForStatus(ctx context.Context, path string, timeout time.Duration) (status, error) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	var reply struct{ Status status }
-	err := connect(ctx, path, func(_ context.Context, c *connection) error {
-		return c.call("GetStatus", map[string]any{}, &reply)
-	})
+	s, err := callGetStatus(ctx, path, timeout)
 	if isForbidden(err) {
-		reply.Status, err = publicStatusOrUnsure(path, err)
+		s, err = publicStatusOrUnsure(path, err)
 	}
 	if err == nil {
-		return reply.Status, nil
+		return s, nil
 	}
 	if ctx.Err() != nil {
 		err = ctx.Err()
+	} else if errors.Is(err, errNoReply) {
+		err = context.DeadlineExceeded
 	}
 	return status{}, noAnswer(path, err)
 }
 
+func callGetStatus(ctx context.Context, path string, timeout time.Duration) (status, error) {
+	var reply struct{ Status status }
+	err := connect(ctx, path, func(_ context.Context, c *connection) error {
+		c.deadline = time.Now().Add(timeout)
+		return c.call("GetStatus", map[string]any{}, &reply)
+	})
+	return reply.Status, err
+}
+
 func noAnswer(path string, err error) error {
 	return fmt.Errorf("electd: no answer from %s: %w", path, err)
-}
-
-// Follow calls onChange with the leader and the members, at once and then at each change. If
-// onChange is slow, the next call skips to the newest view.
-//
-// The leader is nil while it is unknown, which includes an electd that has not started, is gone, or
-// hangs until its answer expires. Follow continues when electd is back. It returns nil when ctx
-// ends, and an error only if waiting cannot help, as when this process can use neither the socket nor
-// the status files. The last view before an error never names a leader.
-func Follow(ctx context.Context, onChange func(View), options ...Option) error {
-	path := settingsOf(options).socket
-	f := follower{path: path, onChange: onChange, replyTime: shortestReplyTime}
-	var log logger
-	defer log.flush()
-	isWaiting := false
-	for {
-		err := connect(ctx, path, f.watch)
-		if isForbidden(err) {
-			f.refused = err
-		}
-		if f.refused != nil && ctx.Err() == nil {
-			err = f.poll(ctx)
-		}
-		switch {
-		case ctx.Err() != nil:
-			return nil
-		case isPermanent(err):
-			if f.view.Leader != nil {
-				f.show(View{Epoch: f.view.Epoch, Members: f.view.Members})
-			}
-			return fmt.Errorf("electd: %w", err)
-		case err != nil:
-			if !isWaiting {
-				log.printf("waiting for electd at %s: %v", path, err)
-			}
-			f.show(View{Epoch: f.view.Epoch, Members: f.view.Members})
-			sleep(ctx, reconnectDelay)
-		}
-		isWaiting = err != nil
-	}
-}
-
-type follower struct {
-	path      string
-	onChange  func(View)
-	view      View
-	hasShown  bool
-	expiresAt time.Time
-	// The time that electd gets to renew the answer, even if a busy program asks late.
-	replyTime time.Duration
-	// Why the socket was forbidden. The files then stand in for it until a connection succeeds, and so
-	// also bridge a planned restart, during which the socket may be missing.
-	refused error
-}
-
-// poll gets one view from the public files, and returns when it is time to read them again.
-func (f *follower) poll(ctx context.Context) error {
-	s, err := publicStatus(f.path, f.refused)
-	if err != nil {
-		return err
-	}
-	f.show(s.view())
-	left := pollInterval
-	if s.Leader != "" {
-		left = s.ValidUntil - boottime()
-	}
-	f.expiresAt = time.Now().Add(left)
-	sleep(ctx, shorter(left, pollInterval))
-	return nil
-}
-
-// watch gets one view, and returns when it is time to ask again: at the next event, or after half of
-// the answer's time, because renewals of the lease are not events. Each view has its own connection,
-// so that a slow reader never gets one that has waited in the socket.
-func (f *follower) watch(_ context.Context, c *connection) error {
-	f.refused = nil
-	sent := time.Now()
-	sentBoottime := boottime()
-	if err := c.send(map[string]any{"method": "io.electd.Watch", "more": true}); err != nil {
-		return err
-	}
-	timeout := replyTimeout
-	if f.view.Leader != nil {
-		timeout = longer(time.Until(f.expiresAt), f.replyTime)
-	}
-	c.deadline = time.Now().Add(timeout)
-	var reply struct{ Status status }
-	if err := c.receive(&reply); err != nil {
-		return err
-	}
-	view := reply.Status.view()
-	c.deadline = sent.Add(replyTimeout)
-	if view.Leader != nil {
-		validity := reply.Status.validity(sentBoottime)
-		f.expiresAt = sent.Add(validity)
-		f.replyTime = longer(validity/2, shortestReplyTime)
-		c.deadline = sent.Add(longer(validity/2, shortestRefresh))
-		// The reply may have expired while this program was busy. That matters only if it would be shown.
-		if !reflect.DeepEqual(view, f.view) && time.Until(f.expiresAt) <= 0 && !reply.Status.isRenewed(f.path) {
-			view.Leader = nil
-		}
-	}
-	f.show(view)
-	c.reader.Peek(1)
-	return nil
-}
-
-func (f *follower) show(view View) {
-	if !f.hasShown || !reflect.DeepEqual(view, f.view) {
-		f.hasShown = true
-		f.view = view
-		f.onChange(view.clone())
-	}
 }
 
 // clone returns a view that the caller may modify, for example by sorting its members.
@@ -244,6 +133,8 @@ type status struct {
 	// Whether status.json was the daemon's last word. A withdrawn leader looks the same, if its decree
 	// has removed a member.
 	hasExited bool
+	// The page's revision if it has confirmed that status.json is unchanged, and otherwise 0.
+	revision uint64
 }
 
 func (s status) view() View {
@@ -276,18 +167,6 @@ func (s status) validity(sentBoottime time.Duration) time.Duration {
 		return span
 	}
 	return lease
-}
-
-// isRenewed reports whether status.json shows that this leadership lasts. Another reply could expire
-// again before a busy program reads it.
-func (s status) isRenewed(socket string) bool {
-	latest, err := lastStatus(socket)
-	if err != nil {
-		return false
-	}
-	left := latest.ValidUntil - boottime()
-	isSame := latest.BootID == s.BootID && latest.Epoch == s.Epoch && latest.Leader == s.Leader
-	return isSame && 0 < left && left.Milliseconds() < s.Settings.Lease
 }
 
 func shorter(a, b time.Duration) time.Duration {
