@@ -56,7 +56,12 @@ const parsedFiles = new Map();
 function filesBeside(socket) {
   const entry = fs.lstatSync(socket, { throwIfNoEntry: false });
   const owner = entry?.isSymbolicLink() ? fs.statSync(socket).uid : entry?.uid;
-  return { socket, owner, isUsualSocket: Boolean(entry?.isSocket()) && basename(socket) === "electd.sock" };
+  return { socket, owner, isUsualSocket: Boolean(entry?.isSocket()) && hasUsualName(socket) };
+}
+
+/** @param {string} socket */
+function hasUsualName(socket) {
+  return basename(socket) === "electd.sock";
 }
 
 /**
@@ -65,11 +70,10 @@ function filesBeside(socket) {
  *
  * status.json has the details, but it can outlive its daemon, and is refreshed only a few times in a lease.
  * So it names a leader only as long as the lease page confirms that leadership.
- * @param {string} socket
+ * @param {Files} files
  * @param {boolean} needsTimes otherwise the times in the status may be outdated
  */
-function readFiles(socket, needsTimes) {
-  const files = filesBeside(socket);
+function readFiles(files, needsTimes) {
   let began = 0;
   for (;;) {
     const { status, page } = readBoth(files, needsTimes);
@@ -112,7 +116,7 @@ function readBoth(files, needsTimes) {
  */
 function currentStatus(socket, { needsTimes = false } = {}) {
   try {
-    const { status, isCertain } = readFiles(socket, needsTimes);
+    const { status, isCertain } = readFiles(filesBeside(socket), needsTimes);
     return isCertain ? status : undefined;
   } catch {
     return undefined;
@@ -120,29 +124,34 @@ function currentStatus(socket, { needsTimes = false } = {}) {
 }
 
 /**
- * Reads the files for a process that the socket has refused, and fails if electd has exited.
- * An error has the refusal's code only if waiting cannot help.
+ * Like `currentStatus`, but also returns when it expires. The socket may be missing, because a follower keeps the
+ * leader through a planned restart of electd.
  * @param {string} socket
- * @param {NodeJS.ErrnoException} refusal
- * @param {{needsTimes: boolean}} options
  */
-function readPublicFiles(socket, refusal, { needsTimes }) {
-  const reading = explained(refusal, () => readFiles(socket, needsTimes));
-  if (hasExited(reading.status)) {
-    const message = `electd is not running here: status.json says '${reading.status.cause}'`;
-    throw Object.assign(new Error(message), { code: "ECONNREFUSED" });
+function followedStatus(socket) {
+  try {
+    const files = filesBeside(socket);
+    if (files.owner === undefined) files.isUsualSocket = hasUsualName(socket);
+    const reading = readFiles(files, false);
+    return reading.isCertain ? reading : undefined;
+  } catch {
+    return undefined;
   }
-  return reading;
 }
 
 /**
  * Answers from the files after the socket has refused this process. The result names no leader in every case of doubt.
+ * It fails if electd has exited. An error has the refusal's code only if waiting cannot help.
  * @param {string} socket
  * @param {NodeJS.ErrnoException} refusal
  * @returns {Status}
  */
 function publicStatus(socket, refusal) {
-  const { status, page, validUntil } = readPublicFiles(socket, refusal, { needsTimes: true });
+  const { status, page, validUntil } = explained(refusal, () => readFiles(filesBeside(socket), true));
+  if (hasExited(status)) {
+    const message = `electd is not running here: status.json says '${status.cause}'`;
+    throw Object.assign(new Error(message), { code: "ECONNREFUSED" });
+  }
   if (!page || !isOfBoot(page, status.boot_id)) return { ...status, leader: null, members_until_boottime_ns: 0 };
   return validUntil ? { ...status, valid_until_boottime_ns: validUntil } : { ...status, leader: null };
 }
@@ -176,14 +185,6 @@ function publicStatusOrUnsure(socket, refusal) {
       members: [],
     };
   }
-}
-
-/**
- * Returns the contents of status.json, however old they are. The result is shared, so do not modify it.
- * @param {string} socket
- */
-function lastStatus(socket) {
-  return readStatus(filesBeside(socket));
 }
 
 /**
@@ -284,4 +285,4 @@ function explained(refusal, read) {
   }
 }
 
-module.exports = { currentStatus, lastStatus, publicStatusOrUnsure, readPublicFiles };
+module.exports = { currentStatus, followedStatus, pathBeside, publicStatus, publicStatusOrUnsure };

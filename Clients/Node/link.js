@@ -29,13 +29,12 @@ class Link extends EventEmitter {
    * @param {string} path
    * @param {string} method
    * @param {object} parameters
-   * @param {{more?: boolean}} flags `more` asks for a stream of replies
    */
-  constructor(path, method, parameters = {}, flags = {}) {
+  constructor(path, method, parameters = {}) {
     super();
     this.path = path;
     this.method = `io.electd.${method}`;
-    this.message = JSON.stringify({ method: this.method, parameters, ...flags }) + "\0";
+    this.message = JSON.stringify({ method: this.method, parameters }) + "\0";
     /** @type {Statement[]} What each new connection states before its call. */
     this.preamble = [];
     this.sent = 0;
@@ -198,4 +197,4 @@ function sleep(milliseconds, signal) {
   return timers.setTimeout(Math.min(Math.max(0, milliseconds), LONGEST_TIMER_MS), null, { signal }).catch(() => null);
 }
 
-module.exports = { Link, RECONNECT_MS, fileIdentity, isForbidden, isPermanent, sleep, socketPath };
+module.exports = { LONGEST_TIMER_MS, Link, RECONNECT_MS, fileIdentity, isForbidden, isPermanent, sleep, socketPath };

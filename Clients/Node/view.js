@@ -4,18 +4,14 @@
 const { performance } = require("node:perf_hooks");
 const timers = require("node:timers/promises");
 const { inspect, isDeepStrictEqual } = require("node:util");
+const { Change, POLL_MS } = require("./changes.js");
 const { boottime } = require("./clock.js");
-const { currentStatus, lastStatus, publicStatusOrUnsure, readPublicFiles } = require("./files.js");
-const { Link, RECONNECT_MS, isForbidden, isPermanent, sleep, socketPath } = require("./link.js");
+const { currentStatus, followedStatus, pathBeside, publicStatus, publicStatusOrUnsure } = require("./files.js");
+const { Link, isForbidden, isPermanent, sleep, socketPath } = require("./link.js");
 const { log } = require("./log.js");
 const { noteLeader, waitForLeader } = require("./wait.js");
 
 const REPLY_TIMEOUT_MS = 5000;
-const SHORTEST_REFRESH_MS = 20;
-const SHORTEST_REPLY_TIME_MS = 100;
-const POLL_MS = 100;
-// Trying a forbidden socket at each poll would more than double the processor time of an idle follower.
-const FORBIDDEN_RETRY_MS = 5000;
 
 /** @typedef {import("./index").View} View */
 /** @typedef {import("./files.js").Status} Status */
@@ -63,31 +59,69 @@ const getMembers = async (options = {}) => {
  * @param {import("./index").ViewOptions & {timeout?: number}} options
  */
 async function askForStatus(options) {
-  const watch = new Watch(socketPath(options), options.signal);
+  const path = socketPath(options);
   try {
-    return await watch.status(options.timeout ?? REPLY_TIMEOUT_MS);
+    return (await callGetStatus(path, options.signal, options.timeout ?? REPLY_TIMEOUT_MS)).status;
   } catch (error) {
     if (!isForbidden(Object(error))) throw error;
-    return publicStatusOrUnsure(watch.path, Object(error));
+    return publicStatusOrUnsure(path, Object(error));
+  }
+}
+
+/**
+ * Returns the status, and the time of the call on both clocks.
+ * @param {string} path
+ * @param {AbortSignal | undefined} signal
+ * @param {number} timeout in milliseconds, from the moment when the call has been written
+ * @param {number} notBefore the earliest time at which to give up
+ * @returns {Promise<{status: Status, sent: number, sentBoottime: number}>}
+ */
+async function callGetStatus(path, signal, timeout, notBefore = 0) {
+  const link = new Link(path, "GetStatus");
+  const ended = new AbortController();
+  const close = () => link.close();
+  signal?.addEventListener("abort", close);
+  if (signal?.aborted) close();
+  try {
+    return await new Promise((resolve, reject) => {
+      const giveUp = () => {
+        const late = Object.assign(new Error(`no reply from electd at ${path} in time`), { code: "ETIMEDOUT" });
+        reject(signal?.aborted ? Object(signal).reason : late);
+      };
+      link.once("down", reject);
+      link.socket.once("close", giveUp);
+      // A busy event loop connects much later. The link writes the call just after this event.
+      link.once("up", async () => {
+        const sentBoottime = boottime();
+        link.once("reply", ({ status }, sent) => resolve({ status, sent, sentBoottime }));
+        await sleep(Math.max(timeout, notBefore - performance.now()), ended.signal);
+        // Node runs timers before it reads sockets, so let a reply that has already arrived win.
+        setImmediate(giveUp);
+      });
+    });
   } finally {
-    watch.close();
+    signal?.removeEventListener("abort", close);
+    close();
+    ended.abort();
   }
 }
 
 /** @type {typeof import("./index").follow} */
 const follow = async function* (options = {}) {
   const { signal } = options;
-  const follower = new Follower(socketPath(options), signal);
+  const path = socketPath(options);
+  const follower = new Follower(path, signal);
   /** @type {View | undefined} */
   let shown;
-  let hasFailed = false;
+  let isWaiting = false;
   while (!signal?.aborted) {
+    const change = new Change(pathBeside(path, "status.json"));
     try {
       /** @type {View} */
       let view;
       try {
-        view = await follower.view(shown);
-        hasFailed = false;
+        view = follower.read() ?? (await follower.ask(shown));
+        isWaiting = false;
       } catch (error) {
         if (signal?.aborted) return;
         if (isPermanent(/** @type {Error} */ (error))) {
@@ -95,29 +129,29 @@ const follow = async function* (options = {}) {
           if (shown?.leader) yield { ...shown, leader: null };
           throw error;
         }
-        if (!hasFailed) log(`waiting for electd at ${follower.path}: ${Object(error).message}`);
-        hasFailed = true;
+        // The expiry of a leader may have left electd no time to reply, so only the next failure counts.
+        if (!isWaiting && !shown?.leader) {
+          log(`waiting for electd at ${path}: ${Object(error).message}`);
+          isWaiting = true;
+        }
         view = { leader: null, epoch: shown?.epoch ?? 0, members: shown?.members ?? [] };
+        follower.askAt = performance.now() + POLL_MS;
       }
       const isNew = !isDeepStrictEqual(view, shown);
-      // Keep the new object even if it equals the old one, because the next poll usually returns the same object,
+      // Keep the new object even if it equals the old one, because the next reading usually returns the same object,
       // and comparing an object with itself is much cheaper.
       shown = view;
       if (isNew) yield JSON.parse(JSON.stringify(view)); // a copy, because the caller may sort its members
-      await (hasFailed ? sleep(RECONNECT_MS, signal) : follower.news());
+      await change.sleepUntil(follower.askAt, signal);
     } finally {
-      follower.disconnect();
+      change.close();
     }
   }
 };
 
 /**
- * Each view has its own connection, so that a slow reader never gets one that has waited in the socket.
- * The follower asks again at the next event, or after half of the answer's time, because renewals of the
- * lease are not events. electd gets the other half to reply, even if a busy program asks late.
- *
- * Once the socket was forbidden, the follower polls the public files until it gets a reply. They also bridge
- * a planned restart, during which the socket may be missing.
+ * Repeats the query for a view when electd replaces status.json, and when the answer expires.
+ * It polls while the files are not certain, as in a program that has only the socket.
  */
 class Follower {
   /**
@@ -127,136 +161,45 @@ class Follower {
   constructor(path, signal) {
     this.path = path;
     this.signal = signal;
-    /** @type {Watch | undefined} */
-    this.watch = undefined;
-    /** @type {Error | undefined} */
-    this.refusal = undefined;
     /** @type {{status: Status, view: View} | undefined} */
     this.lastFile = undefined;
-    this.connectAt = 0;
     this.askAt = 0;
     this.expiresAt = 0;
-    this.replyTime = SHORTEST_REPLY_TIME_MS;
+    // The time between a punctual poll and the expiry. electd gets it for its reply even if a busy program is late.
+    this.replyTime = 0;
   }
 
-  /** @param {View | undefined} shown */
-  async view(shown) {
-    if (this.refusal && performance.now() < this.connectAt) return this.read(this.refusal);
-    try {
-      return await this.ask(shown);
-    } catch (error) {
-      if (isForbidden(Object(error))) this.refusal = Object(error);
-      if (!this.refusal || this.signal?.aborted) throw error;
-      this.disconnect();
-      this.connectAt = performance.now() + FORBIDDEN_RETRY_MS;
-      return this.read(this.refusal);
-    }
-  }
-
-  /** Waits until it is time to get the next view. */
-  news() {
-    const left = this.askAt - performance.now();
-    return this.watch ? this.watch.news(left) : sleep(left, this.signal);
-  }
-
-  disconnect() {
-    this.watch?.close();
-    this.watch = undefined;
+  /** Returns nothing if the files are not certain. */
+  read() {
+    const reading = followedStatus(this.path);
+    if (!reading) return undefined;
+    const { status, validUntil } = reading;
+    if (this.lastFile?.status !== status) this.lastFile = { status, view: viewOf(status) };
+    this.expiresAt = performance.now() + validUntil / 1e6 - boottime();
+    this.askAt = this.expiresAt;
+    this.replyTime = 0;
+    return this.lastFile.view;
   }
 
   /** @param {View | undefined} shown */
   async ask(shown) {
-    const watch = new Watch(this.path, this.signal);
-    this.watch = watch;
-    this.askAt = performance.now() + REPLY_TIMEOUT_MS;
-    const reply = shown?.leader ? watch.status(this.replyTime, this.expiresAt) : watch.status(REPLY_TIMEOUT_MS);
-    const status = await reply;
-    this.refusal = undefined;
+    const reply = shown?.leader
+      ? callGetStatus(this.path, this.signal, this.replyTime, this.expiresAt)
+      : callGetStatus(this.path, this.signal, REPLY_TIMEOUT_MS);
+    const { status, sent, sentBoottime } = await reply.catch((error) => {
+      if (!isForbidden(error)) throw error;
+      return { sent: performance.now(), sentBoottime: boottime(), status: publicStatus(this.path, error) };
+    });
     const view = viewOf(status);
+    this.askAt = sent + POLL_MS;
     if (!view.leader) return view;
-    const span = validity(status, watch.sentBoottime);
-    this.expiresAt = watch.sent + span;
-    this.askAt = watch.sent + Math.max(span / 2, SHORTEST_REFRESH_MS);
-    this.replyTime = Math.max(span / 2, SHORTEST_REPLY_TIME_MS);
+    const span = validity(status, sentBoottime);
+    this.expiresAt = sent + span;
+    this.askAt = sent + Math.min(span / 2, POLL_MS);
+    this.replyTime = this.expiresAt - this.askAt;
     // The reply may have expired while this program was busy. That matters only if it would be yielded.
-    const isNew = !isDeepStrictEqual(view, shown);
-    if (isNew && this.expiresAt <= performance.now() && !isRenewed(status, this.path)) view.leader = null;
+    if (this.expiresAt <= performance.now() && !isDeepStrictEqual(view, shown)) view.leader = null;
     return view;
-  }
-
-  /** @param {Error} refusal */
-  read(refusal) {
-    const { status, validUntil } = readPublicFiles(this.path, refusal, { needsTimes: false });
-    if (this.lastFile?.status !== status) this.lastFile = { status, view: viewOf(status) };
-    const view = validUntil ? this.lastFile.view : { ...this.lastFile.view, leader: null };
-    const now = performance.now();
-    this.expiresAt = now + (view.leader ? validUntil / 1e6 - boottime() : POLL_MS);
-    this.askAt = Math.min(this.expiresAt, now + POLL_MS);
-    return view;
-  }
-}
-
-/** One call of Watch. Its first reply is the status, and whatever comes next shows that this is outdated. */
-class Watch {
-  /**
-   * @param {string} path
-   * @param {AbortSignal | undefined} signal
-   */
-  constructor(path, signal) {
-    this.path = path;
-    this.signal = signal;
-    this.link = new Link(path, "Watch", {}, { more: true });
-    // A busy event loop connects much later. The link then writes the call, just after this listener.
-    this.sent = 0;
-    this.sentBoottime = 0;
-    this.link.socket.prependOnceListener("connect", () => {
-      this.sent = performance.now();
-      this.sentBoottime = boottime();
-    });
-    this.outdated = new AbortController();
-    this.close = () => {
-      signal?.removeEventListener("abort", this.close);
-      this.link.close();
-      this.outdated.abort();
-    };
-    signal?.addEventListener("abort", this.close);
-    if (signal?.aborted) this.close();
-  }
-
-  /**
-   * @param {number} timeout in milliseconds, from the moment when the call has been written
-   * @param {number} notBefore the earliest time at which to give up
-   * @returns {Promise<Status>}
-   */
-  status(timeout, notBefore = 0) {
-    return new Promise((resolve, reject) => {
-      this.link.once("reply", ({ status }) => {
-        resolve(status);
-        this.link.once("reply", this.close);
-      });
-      this.link.once("down", (error) => {
-        reject(error);
-        this.close();
-      });
-      const giveUp = () => {
-        const late = Object.assign(new Error(`no reply from electd at ${this.path} in time`), { code: "ETIMEDOUT" });
-        reject(this.signal?.aborted ? Object(this.signal).reason : late);
-      };
-      this.link.socket.once("close", giveUp);
-      this.link.socket.once("connect", async () => {
-        await this.news(Math.max(timeout, notBefore - performance.now()));
-        // Node runs timers before it reads sockets, so let a reply that has already arrived win.
-        setImmediate(giveUp);
-      });
-    });
-  }
-
-  /**
-   * Waits until the status is outdated, at most for this long.
-   * @param {number} milliseconds
-   */
-  news(milliseconds) {
-    return sleep(milliseconds, this.outdated.signal);
   }
 }
 
@@ -322,24 +265,6 @@ function validity(status, sentBoottime) {
   const lease = status.settings.lease_ms;
   const span = status.valid_until_boottime_ns / 1e6 - sentBoottime;
   return 0 < span && span < lease ? span : lease;
-}
-
-/**
- * Whether status.json shows that this leadership lasts. The read is synchronous, because any other
- * answer could expire again in a busy event loop.
- * @param {Status} status
- * @param {string} socket
- */
-function isRenewed(status, socket) {
-  try {
-    const latest = lastStatus(socket);
-    const left = latest.valid_until_boottime_ns / 1e6 - boottime();
-    const isSame =
-      latest.boot_id === status.boot_id && latest.epoch === status.epoch && latest.leader === status.leader;
-    return isSame && 0 < left && left < status.settings.lease_ms;
-  } catch {
-    return false;
-  }
 }
 
 module.exports = { follow, getMembers, getView };

@@ -4,12 +4,14 @@
 // Tests the queries without a daemon. Clients/README.md explains the table.
 
 const assert = require("node:assert/strict");
+const { once } = require("node:events");
 const fs = require("node:fs");
 const net = require("node:net");
 const test = require("node:test");
+const timers = require("node:timers/promises");
 const util = require("node:util");
 const table = require("../../readers.json");
-const { getMembers, getView } = require("..");
+const { follow, getMembers, getView } = require("..");
 const { boottime, timeNamespace } = require("../clock.js");
 const { publicStatusOrUnsure } = require("../files.js");
 
@@ -131,4 +133,27 @@ test("a query lets the event loop run, and fails once it is cancelled", async (t
     setImmediate(() => controller.abort(new Error("cancelled")));
     await assert.rejects(query({ socket, signal: controller.signal }), /cancelled/);
   }
+});
+
+test("a follower sleeps until the file is replaced, and closes each watcher", { timeout: 30000 }, async (t) => {
+  const { directory, socket } = prepare(t);
+  const watch = t.mock.method(fs, "watch");
+  const views = follow({ socket });
+  await views.next();
+  const next = views.next();
+  await timers.setTimeout(350);
+  assert.equal(watch.mock.calls.length, 1);
+  const closed = once(watch.mock.calls[0].result, "close");
+  publish(directory, { status: { epoch: 8 }, page: { epoch: 8 } });
+  fs.copyFileSync(`${directory}/status.json`, `${directory}/new`);
+  fs.renameSync(`${directory}/new`, `${directory}/status.json`);
+  assert.equal((await next).value.epoch, 8);
+  await Promise.all([closed, once(watch.mock.calls[1].result, "close"), views.return()]);
+});
+
+test("a follower needs no socket, but the files never stand in for one with another name", async (t) => {
+  const { directory, socket } = prepare(t);
+  fs.unlinkSync(socket);
+  assert.ok((await follow({ socket }).next()).value.leader);
+  assert.equal((await follow({ socket: `${directory}/other.sock` }).next()).value.leader, null);
 });
