@@ -45,6 +45,24 @@ def resident(process):
         return int(re.search(r"VmRSS:\s+(\d+)", status.read())[1]) << 10
 
 
+def private_memory(process: int) -> int:
+    """The part of its resident memory that comes from no file, in bytes."""
+    return int(re.search(r"RssAnon:\s+(\d+)", pathlib.Path(f"/proc/{process}/status").read_text())[1]) << 10
+
+
+def processor_seconds(process: int) -> float:
+    threads = pathlib.Path(f"/proc/{process}/task").glob("*/schedstat")
+    return sum(int(thread.read_text().split()[0]) for thread in threads) / 1e9
+
+
+def inotify_instances(process: int) -> int:
+    count = 0
+    for descriptor in pathlib.Path(f"/proc/{process}/fd").iterdir():
+        with contextlib.suppress(FileNotFoundError):
+            count += str(descriptor.readlink()) == "anon_inode:inotify"
+    return count
+
+
 def someone():
     """The user `nobody`, which exists on nearly every system and owns no files."""
     need("setpriv")

@@ -9,11 +9,13 @@ it follows, until SIGTERM cancels the call.
 A stranger is a reader that may not open the socket, and so uses the public files.
 """
 
+import collections
 import contextlib
 import json
 import math
 import os
 import pathlib
+import select
 import shutil
 import signal
 import socket
@@ -29,16 +31,23 @@ import electd
 import pytest
 
 from harness import pages, releases, socket_calls, swift_program
-from harness.clients import installing
+from harness.clients import client_rows, installing
 from harness.electctl import does
 from harness.hosts import Cluster, Host, free_ports
 from harness.machine import memory_disk
 from harness.paths import PROGRAMS, TEST_PROGRAMS
-from harness.processes import outside_the_group, someone, unshared, with_proc_subset
+from harness.processes import (
+    inotify_instances,
+    outside_the_group,
+    processor_seconds,
+    someone,
+    unshared,
+    with_proc_subset,
+)
 from harness.waiting import PATIENCE, eventually
 
 LEASE = 3
-# How long the least patient client waits for a reply once its view has expired.
+# How long the least patient client waits for a reply that it has asked for late.
 REPLY_TIME = 0.1
 SOURCES = TEST_PROGRAMS / "follower"
 
@@ -450,6 +459,109 @@ def followers_outlast_a_shortage_of_descriptors(cluster, commands):
         readers.expect("transfer", cluster.hosts[1])
 
 
+def without_swift(commands):
+    """Swift's follower prefers the socket's events to the files."""
+    return {name: command for name, command in commands.items() if name != "Swift"}
+
+
+def with_only_the_socket(cluster, commands):
+    link = cluster.directory / "electd.sock"
+    link.symlink_to(cluster.hosts[0].socket)
+    return {f"{name}-socket": command for name, command in behind(["env", f"ELECTD_SOCKET={link}"], commands).items()}
+
+
+@pytest.mark.case
+def followers_poll_without_inotify(cluster, commands):
+    """if their user has no instance left; and those that have only the socket take none"""
+    start_with_leader(cluster, cluster.hosts[1])
+    shortage = unshared("--user", "--map-root-user", setup="echo 0 >/proc/sys/user/max_inotify_instances")
+    shortage.remove("--kill-child")
+    with Readers(cluster, behind(shortage, commands) | with_only_the_socket(cluster, commands)) as readers:
+        readers.expect("start", cluster.hosts[1])
+        move_to(cluster, cluster.hosts[2])
+        readers.expect("transfer", cluster.hosts[2])
+        assert {inotify_instances(process.pid) for process in readers.processes} == {0}
+
+
+@pytest.mark.case
+@pytest.mark.long
+def idle_followers_make_no_call(cluster, commands):
+    """even under gevent and eventlet; each has one inotify instance, and still learns of a change"""
+    local, second, _ = cluster.hosts
+    start_with_leader(cluster, second)
+    followers = without_swift(commands)
+    for name, patch in ("gevent", client_rows.GEVENT), ("eventlet", client_rows.EVENTLET):
+        followers[name] = [*client_rows.python(patch, (SOURCES / "main.py").read_text()), "threads"]
+    with Readers(cluster, followers) as readers, socket.socket(socket.AF_UNIX) as listener:
+        readers.expect("start", second)
+        listener.bind(str(local.runtime / "listener"))
+        listener.listen()
+        (local.runtime / "listener").rename(local.socket)
+        assert not select.select([listener], [], [], LEASE + 1)[0]
+        assert {inotify_instances(process.pid) for process in readers.processes} == {1}
+        does(second, "set", second.name, "label=port=1")
+        readers.ports[second] = 1
+        readers.expect("label", second)
+
+
+@pytest.mark.case
+@pytest.mark.long
+def followers_forget_a_leader_at_its_expiry(cluster, commands):
+    """they do not wait for the reply of a hung daemon; a busy machine can only add delay, so the best try counts"""
+    local = cluster.hosts[0]
+    start_with_leader(cluster, cluster.hosts[1])
+    followers = without_swift(commands)
+    outside = {f"{name}-stranger": command for name, command in behind(outside_the_group(), followers).items()}
+    delays = collections.defaultdict(list)
+    with Readers(cluster, followers | outside | with_only_the_socket(cluster, followers)) as readers:
+        for _ in range(5):
+            readers.expect("before", cluster.agreed())
+            local.send(signal.SIGSTOP)
+            readers.expect_unknown("hung daemon")
+            expiry = time.time() + (local.page().valid_until - electd.now()) / 1e9
+            for name in readers.lines():
+                delays[name].append((cluster.directory / f"{name}.log").stat().st_mtime - expiry)
+            local.send(signal.SIGCONT)
+    print("   seconds after the expiry:", {name: [round(one, 3) for one in tries] for name, tries in delays.items()})
+    assert max(map(min, delays.values())) < 0.05
+
+
+GUNICORN_FOLLOWERS = """
+import electd, os, threading
+from wsgiref.simple_server import demo_app as app
+
+def record():
+    for view in electd.follow():
+        with open(f"{os.getpid()}.leader", "w") as file:
+            print(view.leader and view.leader.name, end="", file=file)
+
+def when_ready(_):
+    threading.Thread(target=record, daemon=True).start()
+
+post_worker_init = when_ready
+"""
+
+
+@pytest.mark.case
+@pytest.mark.long
+@pytest.mark.parametrize("kind", ["sync", "gevent"])
+def followers_survive_the_forks_of_gunicorn(cluster, tmp_path, kind):
+    """the arbiter and each worker follow, and a worker does not keep the arbiter's inotify instance"""
+    start_with_leader(cluster, cluster.hosts[0])
+    (tmp_path / "web.py").write_text(GUNICORN_FOLLOWERS)
+    words = ["env", f"PYTHONPATH={installing.python_package()}", sys.executable, "-Bm", "gunicorn", "--config=web.py"]
+    words += [f"--worker-class={kind}", f"--bind=unix:{cluster.directory}/http", "web:app"]
+    with subprocess.Popen(words, cwd=tmp_path) as arbiter, contextlib.ExitStack() as stack:
+        stack.callback(arbiter.terminate)
+        for count, leader in enumerate(cluster.hosts, start=2):
+            move_to(cluster, leader)
+            expected = [leader.name] * count
+            eventually(expected, lambda e=expected: [file.read_text() for file in tmp_path.glob("*.leader")] == e)
+            processes = [int(file.stem) for file in tmp_path.glob("*.leader")]
+            eventually("one instance each", lambda p=processes: set(map(inotify_instances, p)) == {1})
+            arbiter.send_signal(signal.SIGTTIN)  # forks another worker
+
+
 @pytest.mark.case
 def readers_need_no_unix_sockets(cluster, commands):
     """as under RestrictAddressFamilies=AF_INET; the socket has another name, so that each call tries it first"""
@@ -493,24 +605,22 @@ def a_follower_that_fails_first_forgets_its_leader(cluster, commands):
         server = ["socat", f"UNIX-LISTEN:{path},fork", f"SYSTEM:cat {refusal} -"]
         readers.callback(readers.enter_context(subprocess.Popen(server)).kill)
         eventually("the other socket", path.exists)
-        path.rename(local.socket)
+        # A follower does not prefer the files to a link.
+        path.with_name("link").symlink_to(path)
+        path.with_name("link").rename(local.socket)
         assert all(process.wait(PATIENCE) != 0 for process in readers.processes)
         readers.expect_unknown("failure")
         assert all("refused by the test" in str(lines) for lines in readers.lines(".err").values())
 
 
-def processor_seconds(process):
-    threads = pathlib.Path(f"/proc/{process.pid}/task").iterdir()
-    return sum(int((thread / "schedstat").read_text().split()[0]) for thread in threads) / 1e9
-
-
 @pytest.mark.case
 @pytest.mark.long
 def strangers_are_prompt_and_cheap(cluster, commands, strangers):
-    """they follow a failover within 0.2 s of the socket's readers, and use little processor time while idle
+    """they follow a failover within 0.2 s of the group's readers, and use little processor time while idle
 
-    The cost of a wake-up depends on the machine, so the limit is relative to a program that only wakes at each poll."""
+    The cost of a wake-up depends on the machine, so the limit is relative to a program that only wakes every 0.1 s."""
     second = cluster.hosts[1]
+    strangers["threads-stranger"].append("unstoppable")
     everybody = commands | strangers
     for host in cluster.hosts:
         host.start()
@@ -538,11 +648,14 @@ def strangers_are_prompt_and_cheap(cluster, commands, strangers):
         readers.expect("idle", cluster.agreed())
         processes = {name: process for name, process in zip(everybody, readers.processes) if name in strangers}
         processes["control"] = control
-        before = {name: processor_seconds(process) for name, process in processes.items()}
+        before = {name: processor_seconds(process.pid) for name, process in processes.items()}
         time.sleep(20)
-        shares = {name: (processor_seconds(process) - before[name]) / 20 for name, process in processes.items()}
+        shares = {name: (processor_seconds(one.pid) - before[name]) / 20 for name, one in processes.items()}
         print("   of a core:", {name: f"{share:.2%}" for name, share in shares.items()})
-        assert max(shares.values()) < 6 * shares["control"]
+        control_share = shares.pop("control")
+        # Swift's reader is a debug build, and parses each refresh of the status.
+        assert shares.pop("Swift-stranger") < 6 * control_share
+        assert max(shares.values()) < control_share
 
 
 @pytest.fixture
@@ -563,7 +676,7 @@ def publish(cluster):
         for offset, value in (valid | fields).items():
             page[offset : offset + len(value)] = value
         (local.runtime / "lease").write_bytes(page)
-        # Swift's follower wakes only when the file is replaced, which is how electd writes it.
+        # A follower wakes only when the file is replaced, which is how electd writes it.
         (local.runtime / "status.new").write_text(json.dumps(status | keys))
         (local.runtime / "status.new").replace(local.runtime / "status.json")
 
@@ -738,7 +851,7 @@ def a_saturated_reader_keeps_a_healthy_leader(cluster, commands, monkeypatch):
 def views_of_replies(command, directory, status, replies):
     """Plays electd for a reader, and returns the leaders that it prints.
 
-    A `late` reply expires in its socket. So does a `renewed` one, but status.json then shows a longer lease.
+    A `late` reply expires in its socket.
     Returns None if this function has itself been so slow that the reader may rightly say "unknown".
     """
     validity = 1
@@ -768,9 +881,6 @@ def views_of_replies(command, directory, status, replies):
             due = made + validity
             if kind != "fresh":
                 time.sleep(1.1 * validity)
-                if kind == "renewed":
-                    answer["valid_until_boottime_ns"] = electd.now() + validity * 10**9
-                path.with_name("status.json").write_text(json.dumps(answer))
                 due = time.monotonic() + REPLY_TIME
                 reader.send_signal(signal.SIGCONT)
         stack.enter_context(listener.accept()[0])
@@ -782,12 +892,12 @@ def views_of_replies(command, directory, status, replies):
 
 @pytest.mark.case
 def a_reply_that_expires_in_the_socket_is_replaced(cluster, commands):
-    """the reader keeps an unchanged leader, and yields a new one only if its lease has been renewed"""
+    """the reader keeps an unchanged leader, but does not yield a new one"""
     for host in cluster.hosts:
         host.start()
     status = socket_calls.status(cluster.agreed())
-    first, second, third = (host.name for host in cluster.hosts)
-    replies = [(first, "fresh"), (first, "late"), (second, "renewed"), (third, "late"), (first, "fresh")]
+    first, second, _ = (host.name for host in cluster.hosts)
+    replies = [(first, "fresh"), (first, "late"), (first, "fresh"), (second, "late"), (first, "fresh")]
 
     def views(command):
         return eventually("a punctual trial", lambda: views_of_replies(command, cluster.directory, status, replies))
@@ -795,7 +905,7 @@ def a_reply_that_expires_in_the_socket_is_replaced(cluster, commands):
     with ThreadPoolExecutor(len(commands)) as pool:
         runs = {name: pool.submit(views, command) for name, command in commands.items()}
     # Swift's own thread keeps asking until it has a fresh reply.
-    expected = {**dict.fromkeys(commands, [first, second, "unknown", first]), "Swift": [first]}
+    expected = {**dict.fromkeys(commands, [first, "unknown", first]), "Swift": [first]}
     assert {name: run.result() for name, run in runs.items()} == expected
 
 

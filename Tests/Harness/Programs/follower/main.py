@@ -44,7 +44,7 @@ def with_threads():
         return show(electd.get_view())
     stop = threading.Event()
     signal.signal(signal.SIGTERM, lambda *_: stop.set())
-    for view in electd.follow(stop=stop):
+    for view in electd.follow(stop=None if "unstoppable" in sys.argv else stop):
         show(view)
 
 
