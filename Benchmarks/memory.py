@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Measures the resident memory that `ps` shows for the daemon, beside the last release and Debian's Serf.
+"""Measures the daemon's resident memory and its private part, beside the last release and Debian's Serf.
 
   make bench NAME=memory
 
@@ -22,20 +22,20 @@ from news import Serf
 from harness.electctl import does
 from harness.hosts import Cluster
 from harness.paths import PROGRAMS
+from harness.processes import private_memory, resident
 from harness.releases import PREVIOUS, unpack
 
 ROUNDS = 7
 SETTLING = 3
 
 
-def largest(processes: list[subprocess.Popen]) -> float:
-    """The resident memory of the largest process in MiB, once it has settled."""
+def largest(processes: list[subprocess.Popen]) -> list[float]:
+    """The resident and the private memory of the largest process in MiB, once it has settled."""
     time.sleep(SETTLING)
-    sizes = subprocess.check_output(["ps", "-o", "rss=", *(str(process.pid) for process in processes)])
-    return max(map(int, sizes.split())) / 1024
+    return [max(size(process.pid) for process in processes) / 2**20 for size in (resident, private_memory)]
 
 
-def measure_electd(programs: pathlib.Path) -> tuple[float, float]:
+def measure_electd(programs: pathlib.Path) -> list[float]:
     with Cluster(programs, election="Lease=2s\nHeartbeat=200ms") as cluster:
         cluster.start()
         idle = largest([host.process for host in cluster.hosts])
@@ -44,10 +44,10 @@ def measure_electd(programs: pathlib.Path) -> tuple[float, float]:
         epoch = leader.page().epoch
         leader.kill()
         does(cluster.agreed(survivors, above=epoch), "status")
-        return idle, largest([host.process for host in survivors])
+        return idle + largest([host.process for host in survivors])
 
 
-def measure_serf() -> tuple[float, float]:
+def measure_serf() -> list[float]:
     with contextlib.closing(Serf()) as group:
         survivors = [group.start(index, is_watched=True) for index in range(2)]
         victim = group.start(2, is_watched=False)
@@ -55,7 +55,7 @@ def measure_serf() -> tuple[float, float]:
         idle = largest([*survivors, victim])
         victim.kill()
         group.known(group.gone, 2, 0)
-        return idle, largest(survivors)
+        return idle + largest(survivors)
 
 
 def main(directory: pathlib.Path) -> None:
@@ -71,8 +71,9 @@ def main(directory: pathlib.Path) -> None:
         rounds[PREVIOUS].append(measure_electd(directory))
         rounds["Serf"].append(measure_serf())
     for name, figures in rounds.items():
-        idle, after = map(statistics.median, zip(*figures, strict=True))
-        print(f"{name:12}{idle:5.1f} MiB idle, {after:5.1f} MiB after a host has failed")
+        medians = map(statistics.median, zip(*figures, strict=True))
+        text = "{:5.1f} MiB idle ({:.1f} private), {:5.1f} MiB after a host has failed ({:.1f} private)"
+        print(f"{name:12}{text.format(*medians)}")
 
 
 if __name__ == "__main__":

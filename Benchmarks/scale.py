@@ -21,6 +21,7 @@ from harness.electctl import does
 from harness.hosts import Cluster, Host, free_ports
 from harness.machine import command
 from harness.membership import configure, found
+from harness.processes import private_memory, processor_seconds
 from harness.waiting import eventually
 
 ELECTION = "Lease=2s\nHeartbeat=200ms"
@@ -32,15 +33,6 @@ RESTARTS_MAX = 5
 def bytes_sent() -> int:
     lines = pathlib.Path("/proc/net/dev").read_text().splitlines()
     return next(int(line.split(":")[1].split()[8]) for line in lines if line.strip().startswith("lo:"))
-
-
-def processor_seconds(host: Host) -> float:
-    threads = pathlib.Path(f"/proc/{host.process.pid}/task").glob("*/schedstat")
-    return sum(int(thread.read_text().split()[0]) for thread in threads) / 1e9
-
-
-def private_kilobytes(host: Host) -> int:
-    return int(pathlib.Path(f"/proc/{host.process.pid}/status").read_text().split("RssAnon:")[1].split()[0])
 
 
 def leading(hosts: list[Host]) -> Host | None:
@@ -116,12 +108,13 @@ def measure(cluster: Cluster) -> tuple[float, float]:
     time.sleep(3)
     leader = cluster.agreed()
 
-    (before, began), used = between_heartbeats(), processor_seconds(leader)
+    (before, began), used = between_heartbeats(), processor_seconds(leader.process.pid)
     time.sleep(4)
     after, ended = between_heartbeats()
-    idle, share = (after - before) / (ended - began), (processor_seconds(leader) - used) / (ended - began)
+    idle = (after - before) / (ended - began)
+    share = (processor_seconds(leader.process.pid) - used) / (ended - began)
     print(f"  idle      {idle / 1e3:.1f} kB/s, {idle / followers:.0f} B/s for each follower")
-    print(f"  leader    {share:.1%} of a core, {private_kilobytes(leader)} kB of private memory")
+    print(f"  leader    {share:.1%} of a core, {private_memory(leader.process.pid) >> 10} kB of private memory")
 
     label = statistics.median(cost(lambda: does(leader, "set", "n3", f"label=v={turn}"), idle) for turn in range(3))
     assert label > 0, "the cluster sent less than when idle; this machine may be too slow for so many members"
