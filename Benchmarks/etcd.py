@@ -21,8 +21,9 @@ class Member:
         threading.Thread(target=self._read, args=[log], daemon=True).start()
 
     def _read(self, log: Iterable[str]) -> None:
-        for line in log:
-            self._lines.append((time.perf_counter(), line))
+        with contextlib.suppress(ValueError):  # the log is closed when the member ends
+            for line in log:
+                self._lines.append((time.perf_counter(), line))
 
     def logged_at(self, text: str, after: float) -> float:
         """When the next line with this text has arrived. The times in etcd's own log are too coarse."""

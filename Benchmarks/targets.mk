@@ -18,8 +18,8 @@ news: $(DAEMON) $(VENV)/ready ## the time until all hosts know of a join, a stop
 	@Packaging/need.sh python3 serf
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/news.py $(or $(HOSTS),5 50)
 
-memory: root $(DAEMON) $(VENV)/ready ## the daemon's resident memory, beside the last release and Serf
-	@Packaging/need.sh python3 procps serf
+memory: root $(DAEMON) $(VENV)/ready ## the daemon's resident and private memory, beside the last release and Serf
+	@Packaging/need.sh python3 serf
 	@Packaging/old-release.sh
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/memory.py
 
@@ -34,6 +34,11 @@ hand-over: $(DAEMON) $(VENV)/ready ## the times of planned hand-overs, beside et
 queries: root $(DAEMON) $(VENV)/ready ## the time of each library's query for the leader; AGAINST=another checkout
 	@Packaging/need.sh golang-github-robfig-cron-dev golang-go nodejs strace util-linux
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/queries.py $(or $(AGAINST),.)
+
+follow: root $(DAEMON) $(VENV)/ready ## the idle cost and the delay of each library's follow, beside etcd's watch; MEMBERS="3 50" AGAINST=another checkout
+	@Packaging/need.sh etcd-client etcd-server golang-github-robfig-cron-dev golang-go nodejs util-linux
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/follow.py \
+		$(or $(MEMBERS),3 50) $(if $(AGAINST),--against $(AGAINST))
 
 # The cases unpack the servers.
 fence: root $(DAEMON) $(VENV)/ready ## a leader's transactions a second on PostgreSQL and MariaDB, with and without the SQL fence
