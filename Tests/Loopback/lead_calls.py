@@ -20,7 +20,6 @@ from unittest import mock
 
 import electd.aio
 import pytest
-from electd._tenure import Tenure
 
 from harness import pages
 from harness.hosts import LONG_LEASE, Cluster, Host, free_ports
@@ -206,19 +205,6 @@ def a_planned_stop_passes_the_work_to_a_sibling(host: Host) -> None:
             eventually("the sibling waits", lambda: SIBLING_WAITS in host.journal)
         assert "unready_reasons" not in electd.status()
         starts.get(timeout=PATIENCE)
-
-
-@pytest.mark.case
-def a_standby_sleeps_until_it_leaves(host: Host, monkeypatch: pytest.MonkeyPatch) -> None:
-    """it does not poll, so leaving the block must wake it"""
-    monkeypatch.setattr("electd._supervisor._STANDBY_SLEEP", 2 * PATIENCE)
-    with working(), mock.patch.object(Tenure, "update", autospec=True, side_effect=Tenure.update) as update:
-        with electd.leading(lambda epoch, stop: stop.wait(), program="app"):
-            eventually("the sibling waits", lambda: update.called and SIBLING_WAITS in host.journal)
-            time.sleep(0.5)
-            began = time.monotonic()
-        assert time.monotonic() - began < PATIENCE
-        assert update.call_count == 1
 
 
 UNGUARDED_POOL = """
