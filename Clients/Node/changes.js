@@ -19,6 +19,8 @@ class Change {
     this.hasHappened = false;
     this.wake = () => {};
     const notice = () => {
+      // The caller may have abandoned its generator, and so never close this.
+      this.close();
       this.hasHappened = true;
       this.wake();
     };

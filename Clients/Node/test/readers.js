@@ -135,6 +135,11 @@ test("a query lets the event loop run, and fails once it is cancelled", async (t
   }
 });
 
+function replaceStatus(directory) {
+  fs.copyFileSync(`${directory}/status.json`, `${directory}/new`);
+  fs.renameSync(`${directory}/new`, `${directory}/status.json`);
+}
+
 test("a follower sleeps until the file is replaced, and closes each watcher", { timeout: 30000 }, async (t) => {
   const { directory, socket } = prepare(t);
   const watch = t.mock.method(fs, "watch");
@@ -145,10 +150,19 @@ test("a follower sleeps until the file is replaced, and closes each watcher", { 
   assert.equal(watch.mock.calls.length, 1);
   const closed = once(watch.mock.calls[0].result, "close");
   publish(directory, { status: { epoch: 8 }, page: { epoch: 8 } });
-  fs.copyFileSync(`${directory}/status.json`, `${directory}/new`);
-  fs.renameSync(`${directory}/new`, `${directory}/status.json`);
+  replaceStatus(directory);
   assert.equal((await next).value.epoch, 8);
   await Promise.all([closed, once(watch.mock.calls[1].result, "close"), views.return()]);
+});
+
+test("an abandoned follower closes its watcher at the next refresh", { timeout: 30000 }, async (t) => {
+  const { directory, socket } = prepare(t);
+  const watch = t.mock.method(fs, "watch");
+  await follow({ socket }).next();
+  const watcher = watch.mock.calls[0].result.ref();
+  t.after(() => watcher.close());
+  replaceStatus(directory);
+  await once(watcher, "close");
 });
 
 test("a follower needs no socket, but the files never stand in for one with another name", async (t) => {
