@@ -812,12 +812,15 @@ def node_tells_the_time_from_whole_seconds():
 
 @pytest.mark.case
 def a_slow_reader_gets_the_newest_view(cluster):
-    """and not one that has waited in the socket"""
-    start_with_leader(cluster, cluster.hosts[0])
+    """and none of those in between"""
+    local = cluster.hosts[0]
+    start_with_leader(cluster, local)
     with contextlib.closing(electd.follow()) as views:
         assert next(views).leader.is_local
         for host in cluster.hosts[1:]:
             move_to(cluster, host)
+        # Until status.json has caught up with the lease page, a follower whose view has expired knows no leader.
+        eventually("the file", lambda: json.loads((local.runtime / "status.json").read_text())["leader"] == host.name)
         assert next(views).leader.name == host.name
 
 
