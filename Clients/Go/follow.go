@@ -15,10 +15,10 @@ const pollInterval = 100 * time.Millisecond
 // Follow calls onChange with the leader and the members, at once and then at each change. If
 // onChange is slow, the next call skips to the newest view.
 //
-// The leader is nil while it is unknown, which includes an electd that has not started, is gone, or
-// hangs until its answer expires. Follow continues when electd is back. It returns nil when ctx
-// ends, and an error only if waiting cannot help, as when this process can use neither the socket nor
-// the status files. The last view before an error never names a leader.
+// The leader is nil while it is unknown, as when electd is not running. If electd hangs or is killed,
+// its last answer can last until it expires. Follow continues when electd is back. It returns nil when
+// ctx ends, and an error only if waiting cannot help, as when this process can use neither the socket
+// nor the status files. The last view before an error never names a leader.
 func Follow(ctx context.Context, onChange func(View), options ...Option) error {
 	path := settingsOf(options).socket
 	f := follower{path: path, onChange: onChange}
