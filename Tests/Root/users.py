@@ -29,9 +29,9 @@ COST = 8 << 10
 
 
 @contextlib.contextmanager
-def prepared_for(user):
-    """A cluster of one host in directories of this user, which root has prepared. Yields it and its host."""
-    with Cluster(PROGRAMS, ["127.0.0.1:17377"]) as cluster:
+def prepared_for(user, size=1):
+    """A cluster that root has prepared. Yields it and its first host, whose directories belong to this user."""
+    with Cluster(PROGRAMS, [f"127.0.0.1:{port}" for port in free_ports(size)]) as cluster:
         host = cluster.hosts[0]
         for directory in (cluster.directory, host.directory):
             os.chown(directory, user.pw_uid, user.pw_gid)
@@ -58,17 +58,19 @@ def new_socket_admits_its_group():
 
 
 @pytest.mark.case
-def init_by_root_for_another_user():
-    """files that `electctl init` creates as root belong to the owner of the parent directory"""
+@pytest.mark.parametrize("size", [1, 2], ids=["create", "init"])
+def setup_by_root_for_another_user(size):
+    """files that `electctl create` or `init` makes as root belong to the owner of the parent directory"""
     user = someone()
-    with prepared_for(user) as (cluster, host):
+    with prepared_for(user, size) as (cluster, host):
         made = [host.state, *host.state.iterdir(), cluster.directory / "cluster.key"]
         for path in made:
             assert path.stat().st_uid == user.pw_uid, f"{path.name} belongs to user {path.stat().st_uid}"
             assert not (path.stat().st_mode & 0o077 and path != host.state), (
                 f"{path.name} can be read by others: {path.stat().st_mode:o}"
             )
-        host.start()
+        for one in cluster.hosts:
+            one.start()
         cluster.agreed()
 
 
