@@ -75,7 +75,7 @@ class Hosts:
         """Runs lines of the guide on a host, in a shell that has the variable `options`."""
         script = "".join(example("sidecar", "install -D ").partition("options=")[1:]) + script
         for pattern, own in {
-            r"(?<=--name )electd|(?<=exec )electd|electd-state|\$\(hostname\)": f"db{number}",
+            r"(?<=--name )electd|(?<=podman exec )electd|electd-state|\$\(hostname\)": f"db{number}",
             r"(?<!:)/run/electd": f"{self.memory}/db{number}",
             r"/etc/electd": f"{self.directory}/db{number}",
             r"10\.0\.0\.": "10.77.0.",
