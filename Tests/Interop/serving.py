@@ -3,6 +3,7 @@
 
 import contextlib
 import email.utils
+import http.client
 import json
 import os
 import pathlib
@@ -199,6 +200,33 @@ def odd_requests_are_answered():
         with socket.create_connection(("127.0.0.1", site.port(site.leader)), 30) as one:
             one.sendall(start + b"Connection: Upgrade\r\nUpgrade: h2c\r\n\r\n")
             assert b"Connection: close" in one.recv(4096), "a connection stays open although it is no longer read"
+
+
+@pytest.mark.case
+@pytest.mark.ci
+def responses_without_a_body_end():
+    """after HEAD, a connection serves the next request, or is closed at once if it must not stay open"""
+    with Site() as site:
+        port = site.port(site.leader)
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=30)) as connection:
+            connection.connect()
+            first = connection.sock
+            for path, status in ("/leader", 200), ("/follower", 503), ("/metrics", 200), ("/none", 404):
+                for method in "HEAD", "HEAD", "GET":
+                    connection.request(method, path)
+                    answer = connection.getresponse()
+                    assert (answer.status, bool(answer.read())) == (status, method == "GET"), f"{method} {path}"
+            assert connection.sock is first, "the client had to connect again"
+
+        # `response` waits for 30 s, and electd-http closes a forgotten connection only after 75 s.
+        for request, status in (
+            ("HEAD /leader HTTP/1.1\r\nConnection: close", 200),
+            ("HEAD /leader HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\nno chunk", 400),
+            ("CONNECT db1:80 HTTP/1.1", 405),
+        ):
+            with response(port, request) as (head, rest):
+                assert head.startswith(f"http/1.1 {status}"), f"{request}: {head}"
+                rest.read()
 
 
 @pytest.mark.case

@@ -105,9 +105,12 @@ final class Client: ChannelInboundHandler {
             let pause = isPipelined ? Self.pipelinePause : .zero
             head.headers.add(name: "Content-Length", value: String(content.readableBytes))
             head.headers.add(name: "Connection", value: stays ? "keep-alive" : "close")
-            channel.write(HTTPServerResponsePart.head(head), promise: nil)
+            let headWrite = channel.write(HTTPServerResponsePart.head(head))
             let body = IOData.byteBuffer(request.method == .HEAD ? ByteBuffer() : content)
-            channel.writeAndFlush(HTTPServerResponsePart.body(body)).assumeIsolated().whenSuccess {
+            let bodyWrite = channel.writeAndFlush(HTTPServerResponsePart.body(body))
+            // In a response to HEAD or CONNECT, SwiftNIO may refuse the body, even an empty one.
+            // It does so at once, so only the head tells when the kernel has taken that response.
+            headWrite.flatMap { bodyWrite }.assumeIsolated().whenComplete { _ in
                 self.isResponding = false
                 guard stays, !self.inputHasEnded else { return channel.close(promise: nil) }
                 // The client has its whole response. The end only lets its next request in.
