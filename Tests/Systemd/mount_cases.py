@@ -9,11 +9,10 @@ from harness.pages import example
 from harness.systemd.fleet import everywhere, fleet, status
 from harness.systemd.jobs import runs_on
 from harness.systemd.lab import Machine
-from harness.systemd.releases import install_previous_release
 from harness.systemd.units import (
     INSTALL,
     ONESHOT,
-    doctor_findings,
+    REPORT,
     doctor_says,
     findings,
     installed,
@@ -34,6 +33,11 @@ WRITER = f"[Service]\nExecStart=sh -c 'while echo >>/srv/data/records; do sleep 
 REPORTS = {
     "report.timer": f"[Timer]\nOnBootSec=1ms\nOnCalendar=*:*:*\nAccuracySec=1ms\n{INSTALL}",
     "report.service": "[Service]\nType=oneshot\nExecStart=sh -c 'echo >>/srv/data/reports'\n",
+}
+# This timer does not fire during a case.
+DUMP = {
+    "dump.timer": f"[Timer]\nOnActiveSec=1d\n{INSTALL}",
+    "dump.service": "[Unit]\nRequiresMountsFor=/srv/data\n[Service]\nType=oneshot\nExecStart=touch /srv/data/dump\n",
 }
 
 
@@ -192,19 +196,24 @@ def mounted() -> list[Machine]:
 
 
 @pytest.mark.case
-def required_disk_follows_the_leader() -> None:
-    """a noauto disk that only an enabled leader service requires is mounted nowhere else, even after a boot"""
-    files = disk() | {"app.service": f"[Unit]\nRequiresMountsFor=/srv/data\n{WRITER}WantedBy=multi-user.target\n"}
-    with installed(files) as leader:
-        wait_for_record(leader)
-        assert mounted() == [leader]
-        heir = transferred(leader)
-        wait_for_record(heir)
-        assert mounted() == [heir]
-        leader.reboot()
-        assert mounted() == [heir] and "Mounting srv-data" not in leader.journal("-b")
-        assert not {"unit-outside", "unit-mount-order"} & set(doctor_findings(heir)), findings(heir)
-    assert_nothing_beside_the_disk()
+def follower_keeps_its_own_disk() -> None:
+    """a script on a follower can use a disk that a leader unit requires, and that nobody has attached"""
+    with installed(disk() | DUMP) as leader:
+        runs_on(leader, "dump.timer")
+        follower = fleet.others(leader)[0]
+        prints(follower, REPORT, "member dump.timer")
+        everywhere("mount /srv/data; sleep 2; touch /srv/data/copy", [follower])
+        assert (follower.root / "srv/disk/copy").exists(), "the script has lost its disk"
+
+
+@pytest.mark.case
+def own_disk_delays_no_transfer() -> None:
+    """a busy disk that a leader unit requires, and that nobody has attached, stays mounted while the job moves"""
+    with installed(disk() | DUMP) as leader:
+        runs_on(leader, "dump.timer")
+        everywhere("systemctl start dump; systemd-run --working-directory=/srv/data sleep infinity", [leader])
+        fleet.job_runs_on(transferred(leader))
+        assert mounted() == [leader] and "Unmounting srv-data" not in leader.journal("-b")
 
 
 @pytest.mark.case
@@ -224,23 +233,3 @@ def replicas_keep_their_disks() -> None:
         assert mounted() == fleet.machines
         assert [machine.show("db", "MainPID") for machine in fleet.machines] == before, "a database was stopped"
         doctor_says(leader, f"{MOUNT}, which stays mounted on every host, because it is also needed by db.service")
-
-
-@pytest.mark.case
-@pytest.mark.machines("bare")
-def upgrade_keeps_the_disk() -> None:
-    """an upgrade restarts no service of a disk that the job requires, and takes that disk from the followers"""
-    install_previous_release()
-    files = disk() | {"app.service": f"[Unit]\nRequiresMountsFor=/srv/data\n{WRITER}"}
-    with installed(files) as leader:
-        wait_for_record(leader)
-        before = [leader.show(unit, "InvocationID") for unit in ("app", "job")]
-        for machine in [*fleet.others(leader), leader]:
-            fleet.install(machine)
-            machine.run("electctl", "wait-ready", "--timeout", "30s", check=True)
-        eventually("only the leader has the disk", lambda: mounted() == [leader], within=15)
-        assert [leader.show(unit, "InvocationID") for unit in ("app", "job")] == before, "a service was restarted"
-        heir = transferred(leader)
-        wait_for_record(heir)
-        assert mounted() == [heir]
-    assert_nothing_beside_the_disk()

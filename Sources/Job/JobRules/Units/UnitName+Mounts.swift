@@ -19,7 +19,7 @@ extension UnitName {
     }
 
     /// Reverses the escaping of a path in a unit's name; see systemd.unit(5).
-    package static func unescaped(_ text: String) -> String {
+    private static func unescaped(_ text: String) -> String {
         var bytes: [UInt8] = []
         var rest: ArraySlice<UInt8> = Array(text.utf8)[...]
         while let byte = rest.popFirst() {

@@ -6,9 +6,8 @@ import Linux
 
 /// A line of /etc/fstab, with the meaning that systemd.mount(5) gives to its options.
 struct FstabLine {
-    private let source: String
+    let type: String
     private let point: String
-    private let type: String
     private let options: [String]
     private let root: String
 
@@ -22,7 +21,6 @@ struct FstabLine {
         guard fields.count > 1, !fields[0].hasPrefix("#"), fields[1].hasPrefix("/") else {
             return nil
         }
-        source = fields[0]
         point = fields[1]
         type = fields.dropFirst(2).first ?? ""
         options = (fields.dropFirst(3).first ?? "").split(separator: ",").map(String.init)
@@ -46,18 +44,8 @@ struct FstabLine {
     var isMountedAtBoot: Bool { !options.contains("noauto") && neededBy.isEmpty && !hasAutomount }
     var isRequiredAtBoot: Bool { isMountedAtBoot && !options.contains("nofail") }
 
-    var definition: RequiredMounts.Definition {
-        RequiredMounts.Definition(
-            type: type,
-            paths: [source] + values("x-systemd.requires-mounts-for="),
-            isOnDemand: !isMountedAtBoot
-        )
-    }
-
-    private func units(_ key: String) -> [UnitName] { values(key).map { UnitName($0) } }
-
-    private func values(_ key: String) -> [String] {
-        options.filter { $0.hasPrefix(key) }.map { String($0.dropFirst(key.count)) }
+    private func units(_ key: String) -> [UnitName] {
+        options.filter { $0.hasPrefix(key) }.map { UnitName(String($0.dropFirst(key.count))) }
     }
 }
 

@@ -65,26 +65,6 @@ struct UnitText {
         values[key, default: []].flatMap(Self.wordsBeforeComment).map { UnitName($0) }
     }
 
-    /// The paths of a setting that are in effect, without what follows a colon in `Volume=` and others.
-    func paths(_ key: String) -> [String] {
-        let all: [String] = values[key] ?? []
-        let isSingle: Bool = ["WorkingDirectory", "RootDirectory", "RootImage", "What"].contains(
-            key
-        )
-        // As with all dependencies, an empty assignment does not reset `RequiresMountsFor=`.
-        let reset: Int? = key.hasSuffix("MountsFor") ? nil : all.lastIndex(of: "")
-        let current: ArraySlice<String> = isSingle ? all.suffix(1) : all[(reset ?? 0)...]
-        return current.flatMap { unquotedWords(in: $0[...]) }.map { word in
-            String(word.prefix { $0 != ":" })
-        }
-    }
-
-    /// Every absolute path in any line, such as the source in `Mount=type=bind,source=/srv/data`.
-    var mentionedPaths: [String] {
-        lines.flatMap { line in line.split { $0.isWhitespace || "=,:\"'".contains($0) } }
-            .map { String($0.drop(while: "-+".contains)) }.filter { $0.hasPrefix("/") }
-    }
-
     /// Every word that may be meant to start a unit, however wrong its line is.
     var possibleNames: [UnitName] {
         lines.filter { line in !Self.otherSettings.contains(where: line.hasPrefix) }
