@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """The leader's services and its file systems: none writes beside its disk, and no follower waits for that disk."""
 
+import json
+import re
 import time
 
 import pytest
@@ -18,6 +20,7 @@ from harness.systemd.units import (
     installed,
     prints,
     transferred,
+    write,
 )
 from harness.waiting import eventually
 
@@ -233,3 +236,80 @@ def replicas_keep_their_disks() -> None:
         assert mounted() == fleet.machines
         assert [machine.show("db", "MainPID") for machine in fleet.machines] == before, "a database was stopped"
         doctor_says(leader, f"{MOUNT}, which stays mounted on every host, because it is also needed by db.service")
+        assert not any(disk_faults(machine) for machine in fleet.machines)
+
+
+def disk_faults(machine: Machine) -> list[dict]:
+    done = machine.run("electctl", "doctor", "--json")
+    found = [one for group in json.loads(done.stdout)["examinations"] for one in group["findings"]]
+    faults = [one for one in found if one["word"] == "unit-outside" and one["fault"]]
+    assert not faults or done.returncode != 0, "the doctor passes despite a fault"
+    return faults
+
+
+@pytest.mark.case
+def doctor_reports_unattached_disks() -> None:
+    """each local disk that systemd mounts only for a leader unit is a fault, however the unit asks for it"""
+    requires = "[Unit]\nRequiresMountsFor=/srv/{}"
+    # For each name: the rest of its line in fstab, and the setting of its service.
+    local = {
+        "required": ("tmpfs noauto", requires),
+        "wanted": ("tmpfs noauto", "[Unit]\nWantsMountsFor=/srv/{}"),
+        "directory": ("tmpfs noauto", "[Service]\nWorkingDirectory=/srv/{}"),
+        "optional": ("tmpfs noauto", "[Service]\nWorkingDirectory=-/srv/{}"),
+        "overlay": ("tmpfs noauto,x-systemd.requires=/srv/lower", requires),
+        "grown": ("tmpfs noauto,x-systemd.growfs", requires),
+    }
+    harmless = {"nfs": ("nfs4 noauto", requires), "auto": ("tmpfs noauto,x-systemd.automount", requires)}
+    files = {"/etc/fstab": "tmpfs /srv/lower tmpfs noauto\n"}
+    for name, (line, setting) in (local | harmless).items():
+        files["/etc/fstab"] += f"server:/ /srv/{name} {line}\n"
+        files[f"{name}.timer"] = DUMP["dump.timer"]
+        files[f"{name}.service"] = f"{setting.format(name)}\n[Service]\nType=oneshot\nExecStart=true\n"
+    with installed(files) as leader:
+        for machine in fleet.machines:
+            doctor_says(machine, "nfs.service needs srv-nfs.mount")
+            doctor_says(machine, "auto.service needs srv-auto.mount")
+        named = [{one["sentence"].partition(".")[0] for one in disk_faults(machine)} for machine in fleet.machines]
+        # systemd 252 mounts nothing for two of the settings.
+        leader.run("systemctl", "start", *local, check=True)
+        expected = {name for name in local if leader.is_active(f"srv-{name}.mount")}
+        assert expected >= local.keys() - {"wanted", "optional"}
+        assert named == [expected] * 3
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("definition", ["fstab", "unit"])
+def remedies_end_the_fault(definition: str) -> None:
+    """each remedy for an unattached disk ends the fault, and the service still gets its disk"""
+    mount = r"srv-app\x2ddata.mount"
+    service = "[Service]\nType=oneshot\nExecStart=mountpoint /srv/app-data\n"
+
+    def defined(option: str) -> dict[str, str]:
+        if definition == "fstab":
+            return {"/etc/fstab": f"tmpfs /srv/app-data tmpfs {option}\n"}
+        return {mount: f"[Mount]\nWhat=tmpfs\nWhere=/srv/app-data\nType=tmpfs\nOptions={option}\n"}
+
+    mistake = defined("noauto") | {
+        "dump.service": f"[Unit]\nRequiresMountsFor=/srv/app-data\n{service}",
+        "db.service": f"{service}[Install]\nWantedBy=multi-user.target\n",
+        ATTACHED: "",
+    }
+    with installed(DUMP | mistake, starts=False) as leader:
+        advice = eventually("the doctor reports the disk", lambda: disk_faults(leader), within=15)[0]["step"]
+        wants, needs, starts = (re.search(rf"{key}=.*?(?= to |;)", advice)[0] for key in ("Wants", "For", "Pre"))
+        enabled = {"local-fs.target.d/disk.conf": f"[Unit]\nWants={mount}\n"} if definition == "unit" else {}
+        mistake |= dict.fromkeys(enabled, "")
+        for remedy in (
+            {ATTACHED: f"[Unit]\n{wants}\n"},
+            {"db.service": f"[Unit]\nRequiresMounts{needs}\n{mistake['db.service']}"},
+            defined("nofail") | enabled,
+            {"dump.service": f"{service}ExecStart{starts}\n"},
+        ):
+            write(remedy)
+            everywhere("systemctl daemon-reload")
+            eventually(f"{remedy} helps", lambda: not any(map(disk_faults, fleet.machines)), within=15)
+            everywhere("systemctl start dump", [leader])
+            write(mistake)
+            everywhere("systemctl daemon-reload; systemctl stop /srv/app-data")
+            eventually("the fault is back", lambda: all(map(disk_faults, fleet.machines)), within=15)

@@ -51,6 +51,7 @@ enum FaultCode: String, CaseIterable {
     case unitNoInstance = "unit-no-instance"
     case unitNotDemoted = "unit-not-demoted"
     case unitNotRunning = "unit-not-running"
+    case unitOutside = "unit-outside"
     case unitRunFailed = "unit-run-failed"
     case unitSlowToStop = "unit-slow-to-stop"
     case unitStray = "unit-stray"

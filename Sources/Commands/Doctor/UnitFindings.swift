@@ -142,6 +142,13 @@ extension UnitReport.Line {
                 "\(unit) is active on every host, and fails where \(words.first ?? "") may not start",
                 remedy: addition(to: words.last)
             )
+        case .unattachedDisk:
+            .fault(
+                .unitOutside,
+                "\(detail) needs \(unit), which is not a leader unit, so it stays mounted on each "
+                    + "former leader, and that corrupts a shared disk",
+                remedy: diskRemedies
+            )
         case .outside where words.count > 1:
             .remark(
                 .unitOutside,
@@ -249,6 +256,17 @@ extension UnitReport.Line {
         case .frozen: "\(unit) is frozen"
         default: "\(unit) is \(words.joined(separator: ": "))"
         }
+    }
+
+    /// The command takes the mount point, because `ExecStartPre=` would undo the escapes in a name.
+    private var diskRemedies: String {
+        [
+            "if the hosts share the disk, \(addition(to: Instance.current.target(.leader).text))",
+            "if a service on every host uses it, give that service RequiresMountsFor=\(unit.mountPoint)",
+            "if each host has its own, mount it at boot with nofail (remove noauto, or enable the mount unit), "
+                + "or replace the dependency by ExecStartPre=+systemctl start \(unit.mountPoint)",
+            "then run \(command: "systemctl daemon-reload")",
+        ].joined(separator: "; ")
     }
 
     private func addition(to target: String?) -> String {

@@ -243,6 +243,35 @@ struct UnitSetTests {
         )
     }
 
+    @Test("a local mount that only the job needs is a fault until it is attached")
+    func unattachedDisk() {
+        func kinds(_ mount: UnitName = "srv.mount", _ change: (inout UnitFacts) -> Void = { _ in })
+            -> [UnitReport.Kind]
+        {
+            var disk = UnitFacts(neededBy: ["app.service"])
+            change(&disk)
+            let facts: [UnitName: UnitFacts] = [
+                target: UnitFacts(needs: ["app.service"]),
+                "app.service": UnitFacts(needs: [mount, mount]), mount: disk,
+            ]
+            return UnitReport(UnitSet(facts).setupFindings()).all(.unattachedDisk, .outside)
+                .map(\.kind)
+        }
+        #expect(kinds() == [.unattachedDisk])
+        #expect(kinds("home.mount") == [.unattachedDisk])
+        let afterGrowfs: [UnitReport.Kind] = kinds {
+            $0.needs = ["systemd-growfs@srv.service"]
+            $0.neededBy += $0.needs
+        }
+        #expect(afterGrowfs == [.unattachedDisk])
+        #expect(kinds("-.mount") == [])
+        #expect(kinds { $0.neededBy.append(Side.leader.target) } == [])
+        #expect(kinds { $0.neededBy.append("local-fs.target") } == [.outside])
+        #expect(kinds { $0.isNetworkMount = true } == [.outside])
+        #expect(kinds { $0.triggeredBy = ["srv.automount"] } == [.outside])
+        #expect(kinds("tmp.mount") { $0.hasFile = false } == [])
+    }
+
     private func findings(on unit: UnitName, _ facts: UnitFacts) -> [UnitReport.Kind] {
         UnitSet([target: UnitFacts(needs: [unit]), unit: facts]).setupFindings().map(\.kind)
     }

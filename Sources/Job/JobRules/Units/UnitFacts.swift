@@ -50,6 +50,8 @@ package struct UnitFacts: Equatable {
     package var assertedMounts: [UnitName] = []
     /// False for a transient unit, and for a file system that was mounted by hand.
     package var hasFile = true
+    /// Whether the type of this mount is one of a `NetworkFileSystem`.
+    package var isNetworkMount = false
     package var isOneshot = false
     package var isForking = false
     /// Whether systemd has made it from a SysV script.

@@ -11,15 +11,11 @@ extension UnitName {
 }
 
 extension UnitSet {
-    /// Mounts that are not worth a warning: every host has them, and sandboxing options make
+    /// Mounts that are not worth a remark: every host has them, and sandboxing options make
     /// services depend on them implicitly.
     private static let systemMounts: Set = [
         "-", "usr", "var", "tmp", "var-tmp", "var-lib", "var-log", "var-cache", "run", "home",
     ]
-
-    static func isDataMount(_ unit: UnitName) -> Bool {
-        unit.isMount && !systemMounts.contains(unit.stem)
-    }
 
     /// Finds mistakes in the setup of the units, and the known limitations that apply to them; see
     /// electd-switch(8).
@@ -110,8 +106,10 @@ extension UnitSet {
 
     private func findings(onLeaderUnit unit: UnitName) -> [UnitReport.Line] {
         let facts = self[unit]
-        var lines = facts.needs.sorted().filter(isUnmanagedDependency).map {
-            UnitReport.Line(.outside, $0, ([unit] + otherUsers(of: $0)).joined(separator: " "))
+        var lines: [UnitReport.Line] = Set(facts.needs).sorted().compactMap { needed in
+            if isUnattachedDisk(needed) { return .init(.unattachedDisk, needed, unit.text) }
+            guard isUnmanagedDependency(needed) else { return nil }
+            return .init(.outside, needed, ([unit] + otherUsers(of: needed)).joined(separator: " "))
         }
         if follower.units.contains(unit) { lines.append(.init(.bothTargets, unit)) }
         if facts.isRefused {
@@ -162,19 +160,29 @@ extension UnitSet {
         }
     }
 
-    /// The units outside the job that pull this mount in, and so keep it from being a leader unit.
+    /// The units outside the job that pull this mount in. Those that the mount starts itself, such as
+    /// `systemd-growfs@.service`, do not count.
     private func otherUsers(of unit: UnitName) -> [UnitName] {
         guard unit.isMount else { return [] }
-        return Set(self[unit].neededBy).sorted().filter {
+        return Set(self[unit].neededBy).subtracting(self[unit].needs).sorted().filter {
             leader.parents[$0] == nil && leader.parents[$0.template] == nil
         }
+    }
+
+    /// Whether systemd mounts this local file system only for the job, which never unmounts it. That
+    /// corrupts a shared disk, and only the administrator knows whether the hosts share it.
+    private func isUnattachedDisk(_ unit: UnitName) -> Bool {
+        let facts: UnitFacts = self[unit]
+        return unit.isMount && !Self.isAlwaysThere(unit) && leader.parents[unit] == nil
+            && facts.hasFile && !facts.isNetworkMount && facts.triggeredBy.isEmpty
+            && otherUsers(of: unit).isEmpty
     }
 
     /// Whether this dependency of the job deserves a warning because electd does not manage it, so
     /// that it can run on several hosts although the administrator may not expect that.
     private func isUnmanagedDependency(_ unit: UnitName) -> Bool {
         guard leader.parents[unit] == nil, !unit.text.hasPrefix("systemd-") else { return false }
-        if unit.isMount { return Self.isDataMount(unit) }
+        if unit.isMount { return !Self.systemMounts.contains(unit.stem) }
         let facts = self[unit]
         // Do not warn if another cluster manages the unit. A virtual IP is the exception, because
         // it gets a gate automatically, so its gate does not show what the administrator intended.

@@ -110,7 +110,7 @@ package struct UnitSet {
                 \.completed
             )
             let needed: [UnitName] = group.units.flatMap { self[$0].needs }.filter {
-                $0.isService || Self.isDataMount($0)
+                $0.isService || ($0.isMount && !Self.isAlwaysThere($0))
             }
             return Array(group.observed) + group.parents.keys + templates + named + needed
                 + group.units.flatMap { self[$0].triggeredBy }
@@ -181,7 +181,7 @@ package struct UnitSet {
 
     /// Whether this is a basic unit that almost every service depends on, and that only a shutdown
     /// stops.
-    private static func isAlwaysThere(_ unit: UnitName) -> Bool {
+    static func isAlwaysThere(_ unit: UnitName) -> Bool {
         unit.kind == .slice || VitalUnits.targets.contains(unit)
             || [Instance(name: unit.argument).gateTarget, "-.mount"].contains(unit)
     }

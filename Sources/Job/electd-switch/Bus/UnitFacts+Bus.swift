@@ -58,6 +58,7 @@ extension UnitFacts {
         isRefused = paths("AssertPathExists", in: "Asserts").contains(DropIn.refusalPath)
         hasFile =
             load == .loaded && value("FragmentPath").text != "" && value("Transient").number == 0
+        isNetworkMount = unit.isMount && NetworkFileSystem.includes(value("Type").text)
         isOneshot = value("Type").text == "oneshot"
         isForking = value("Type").text == "forking"
         isScript = value("SourcePath").text.contains("/init.d/")
