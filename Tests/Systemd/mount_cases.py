@@ -199,6 +199,24 @@ def mounted() -> list[Machine]:
 
 
 @pytest.mark.case
+@pytest.mark.example("electd-switch.8", "electctl set jobs=off")
+def disk_is_restored() -> None:
+    """with jobs=off, the leader's disk stays under another mount point, and the journal says why it leaves its own"""
+    # A container has no block device, and the pause gives electd time to interfere.
+    mounting = "mount --bind /srv/disk /mnt; sleep 2; if mountpoint /srv/data; then exit 1; fi"
+    steps = example("electd-switch.8", "electctl set jobs=off").replace("mount /dev/sdb1 /mnt", mounting)
+    with installed(attached_disk() | {"app.service": WRITER}, starts=False) as leader:
+        wait_for_record(leader)
+        everywhere("cd /etc; tar -cf /root/backup.tar fstab", [leader])
+        everywhere(steps, [leader])
+        wait_for_record(leader)
+        everywhere("test -e /srv/data/fstab; electctl set jobs=off; mount /srv/data", [leader])
+        prints(leader, "journalctl -u electd-switch", f"{MOUNT} runs although jobs=off")
+        eventually("the disk is unmounted", lambda: not mounted())
+    assert_nothing_beside_the_disk()
+
+
+@pytest.mark.case
 def follower_keeps_its_own_disk() -> None:
     """a script on a follower can use a disk that a leader unit requires, and that nobody has attached"""
     with installed(disk() | DUMP) as leader:

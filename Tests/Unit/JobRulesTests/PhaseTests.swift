@@ -149,6 +149,16 @@ import Testing
         expect(.stop(a, alone: false), second: 1)
     }
 
+    @Test("a unit that runs on the leader while the job is off is stopped for that reason")
+    mutating func strayOnLeader() {
+        seen.isJobAllowed = false
+        seen.units[a] = UnitState(active: .active)
+        expect(
+            .warn("\(a) runs although jobs=off or Strict=yes forbids the job: stopping it"),
+            .stop(a, alone: false)
+        )
+    }
+
     @Test("follower units start with their variables, and stop when the leader changes")
     mutating func follower() {
         let target = Side.follower.target
