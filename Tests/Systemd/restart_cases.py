@@ -181,7 +181,7 @@ def socket_changes_under_its_service():
 
 @pytest.mark.case
 def script_without_its_daemon():
-    """status names a script that has never left a process, and the lines of the manual make that a failure"""
+    """status names a script that has never left a process, and RemainAfterExit=no makes that a failure"""
     files = {
         "electd-leader.target.d/scripts.conf": "[Unit]\nWants=daemon.service\n",
         "daemon.service.d/own.conf": "",

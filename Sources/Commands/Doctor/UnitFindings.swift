@@ -81,6 +81,15 @@ extension UnitReport.Line {
                 EscapingCommand.warning(unit, cause: detail),
                 remedy: "run \(command: "systemctl edit \(unit)"); \(EscapingCommand.advice)"
             )
+        case .session:
+            .fault(
+                .unitEscapes,
+                "\(unit) runs its work in a login session, as su does, so electd may not notice a "
+                    + "crash, and a shutdown can end the work before the unit's stop command",
+                remedy:
+                    "change the user with User= or with 'runuser -u USER -- COMMAND' instead, on every "
+                    + "host, and restart the unit"
+            )
         case .refused:
             .fault(
                 .unitEscapes,

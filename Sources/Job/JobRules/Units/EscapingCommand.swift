@@ -14,8 +14,8 @@ package enum EscapingCommand {
     package static let safeModes: [String] = ["split", "disabled"]
 
     package static let advice =
-        "change the user with User= and without PAMName=, use a snap's own service instead of /snap/bin, "
-        + "and start a container with "
+        "change the user with 'runuser -u', or with User= and without PAMName=, "
+        + "use a snap's own service instead of /snap/bin, and start a container with "
         + "'podman run --cgroups=split' and no restart policy, as in electd-recipes(7)"
 
     package static func warning(_ unit: UnitName, cause: String) -> String {

@@ -10,7 +10,8 @@ import Linux
 ///
 /// - The unit's main process is in a scope; see `MainProcessWatch`.
 /// - A scope consists of children of the unit's processes, as after `podman run` or `su`. A container,
-///   or one of the `SuSessions`, is ended with the unit. Any other scope may be somebody's login session.
+///   or one of the `SuSessions`, is ended with the unit, but is reported too, because electd cannot
+///   supervise it. Any other scope may be somebody's login session.
 /// - A process of the unit is a client that has asked an engine such as Docker to run a container.
 /// - A container appeared while a oneshot was starting, as with `docker compose up -d` in a script. So
 ///   did a session whose `su` has exited too soon to be seen; such a unit may also be forking.
@@ -81,10 +82,14 @@ struct EscapeWatch {
             }
         }
 
-        let sessions = Set(escapedWork.owners.keys.filter(\.isLoginSession))
-        lines = findings(owners, except: sessions)
+        let sessions: [UnitName: UnitName] = escapedWork.owners.filter(\.key.isLoginSession)
+        lines = findings(owners, except: Set(sessions.keys))
             .filter { seen.set[$0.key].cgroupEscapeCause == nil && !seen.set[$0.key].isPod }
             .sorted { $0.key < $1.key }.map { .init(.escapes, $0, $1) }
+        // The run of a timer is no daemon, and its unit notices when it ends.
+        lines += Set(sessions.values).filter { !seen.set.isScheduled($0) }.sorted().map {
+            .init(.session, $0)
+        }
         return escapedWork
     }
 
