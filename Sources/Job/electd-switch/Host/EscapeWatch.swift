@@ -26,12 +26,14 @@ struct EscapeWatch {
     private(set) var lines: [UnitReport.Line] = []
     /// The scopes that were examined already; nil for those that are harmless.
     private var scopes: [UnitName: Origin?] = [:]
-    /// The scopes that have appeared since, each with the units that were starting then.
-    private var newScopes: [UnitName: Set<UnitName>] = [:]
+    /// The scopes that have appeared since, each with the time, and the units that were starting then.
+    private var newScopes: [UnitName: (at: Instant, starting: Set<UnitName>)] = [:]
     private var mainProcesses = MainProcessWatch()
     private var pollAt = Instant.zero
 
     private static let pollInterval = TimeSpan.seconds(5)
+    /// How long logind may need to notice that su has exited. A new session is not harmless before that.
+    private static let logindDelay = TimeSpan.seconds(2)
     // Other users decide how many scopes and processes there are. These limits keep them from
     // delaying a failover, or from running electd-switch into its watchdog.
     private static let timeForOldScopes = TimeSpan.milliseconds(50)
@@ -49,14 +51,13 @@ struct EscapeWatch {
         // This cannot wait for the states of the units. If su starts a daemon, it exits soon, and
         // then nothing links the session to its unit.
         for (scope, starting) in systemd.drainNewScopes() where isNeeded {
-            newScopes[scope] = starting
+            newScopes[scope] = (now, starting)
             scopes.removeValue(forKey: scope)
             escapedWork.owners[scope] = Self.owner(ofSession: scope, seen, &systemd)
         }
         guard seen.isCurrent, isNeeded,
             pollAt <= now || !newScopes.isEmpty || mainProcesses.hasNewProcess(seen)
         else { return escapedWork }
-        defer { newScopes = [:] }
         pollAt = now + Self.pollInterval
         let owners = ControlGroups(of: seen.all(.leader).filter(\.isService)).owners
         let present = ControlGroups.scopes
@@ -67,20 +68,24 @@ struct EscapeWatch {
         let deadline = Instant.now() + Self.timeForOldScopes
         for scope in present where scopes[scope] == nil {
             if newScopes[scope] == nil, .now() > deadline { continue }
-            let starting = newScopes[scope]?.filter { unit in
+            let starting = newScopes[scope]?.starting.filter { unit in
                 let facts: UnitFacts = seen.set[unit]
                 return (facts.isOneshot && facts.remainsAfterExit)
                     || (facts.isForking && scope.isLoginSession)
             }
             let suspect = starting?.intersection(seen.set.leader.units).min()
             let origin = Self.origin(of: scope, owners: owners, suspect: suspect)
-            scopes.updateValue(origin, forKey: scope)
+            let isTooEarly: Bool =
+                origin == nil && suspect != nil && scope.isLoginSession
+                && now < (newScopes[scope]?.at ?? .zero) + Self.logindDelay
+            if !isTooEarly { scopes.updateValue(origin, forKey: scope) }
             if let origin, origin.isProved, scope.isContainerScope {
                 escapedWork.owners[scope] = origin.unit
             } else if escapedWork.owners[scope] == nil {
                 escapedWork.owners[scope] = Self.owner(ofSession: scope, seen, &systemd)
             }
         }
+        newScopes = newScopes.filter { present.contains($0.key) && scopes[$0.key] == nil }
 
         let sessions: [UnitName: UnitName] = escapedWork.owners.filter(\.key.isLoginSession)
         lines = findings(owners, except: Set(sessions.keys))

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Glibc
 import JobRules
 import JobTypes
 import Linux
+import Systemd
 
 /// Follows the login sessions that leader units open with su(1), as many start scripts do. PAM moves su
 /// and its command out of the unit and into the scope of that session, which must end with the unit.
@@ -25,13 +25,8 @@ struct SuSessions {
 
     /// Whether the scope is a login session that has outlived the process which opened it.
     static func isAbandoned(_ scope: UnitName) -> Bool {
-        let id: Substring = scope.stem.trimmingPrefix("session-")
-        guard scope.isLoginSession, let state = contents(of: "/run/systemd/sessions/\(id)") else {
-            return false
-        }
-        let processes: [pid_t] = ControlGroups(of: [scope]).processes
-        let lines: [Substring] = state.split(separator: "\n")
-        return !processes.isEmpty && !processes.contains { lines.contains("LEADER=\($0)") }
+        scope.isLoginSession && isSessionClosing(String(scope.stem.trimmingPrefix("session-")))
+            && !ControlGroups(of: [scope]).processes.isEmpty
     }
 
     /// - Parameter stat: The text of proc_pid_stat(5), in which the terminal is the fifth field after
