@@ -10,8 +10,9 @@ import pytest
 from harness.paths import ROOT
 from harness.releases import previous_package
 from harness.systemd.fleet import DIST, fleet, status
+from harness.systemd.jobs import runs_on
 from harness.systemd.setting_up import become, follow_readme, fresh_hosts, job_began_once, readme_hosts, serves
-from harness.systemd.units import edit, invocations, own_processes, write_own_unit
+from harness.systemd.units import INSTALL, edit, installed, invocations, own_processes, transferred, write_own_unit
 from harness.waiting import eventually
 
 pytestmark = pytest.mark.machines("installed")
@@ -376,3 +377,54 @@ def refuses(machine, upgrade, reason):
     done = machine.run("sh", "-ec", f"cd /root; {upgrade}")
     assert done.returncode != 0 and reason in done.stdout + done.stderr, done
     assert does(machine, "electd --version").stdout == "0.10.0\n", "the daemon was replaced"
+
+
+# COMPAT(0.11.0): only that release keeps an unattached disk to the leader.
+@pytest.mark.case
+@pytest.mark.machines("bare")
+def upgrade_waits_for_the_disk():
+    """each installer refuses while the leader has a disk that is not attached; once it is, no other host mounts it"""
+    kinds = dict(zip(fleet.machines, KINDS, strict=True))
+    for machine, kind in kinds.items():
+        shutil.copy(previous_package(KINDS[kind][0]), machine.root / "root")
+        install_from(machine, kind)
+        does(machine, "rm -r electd*")
+        copy_files(machine, kind)
+
+    def upgrade(machine):
+        command = KINDS[kinds[machine]][1].replace("rpm --install", "rpm --upgrade --force")
+        return machine.run("sh", "-ec", f"cd /root; {command}")
+
+    def is_refused(machine):
+        before = (machine.root / "usr/sbin/electd").read_bytes()
+        done = upgrade(machine)
+        assert (machine.root / "usr/sbin/electd").read_bytes() == before, "the daemon was replaced"
+        return done.returncode != 0 and f"'systemctl edit electd-leader.target', add {wants} " in done.stderr
+
+    mount = r"srv-app\x2ddata.mount"
+    wants = f"Wants={mount}"
+    files = {
+        "/etc/fstab": "tmpfs /srv/app-data tmpfs noauto\n",
+        "app.service": f"[Unit]\nRequiresMountsFor=/srv/app-data\n[Service]\nExecStart=sleep infinity\n{INSTALL}",
+    }
+    with installed(files) as leader:
+        runs_on(leader, "app.service")
+        before = [leader.show(unit, "InvocationID") for unit in ("app", "job", mount)]
+        followers = fleet.others(leader)
+        assert all(map(is_refused, fleet.machines))
+        does(followers[0], "systemctl stop electd")
+        assert is_refused(followers[0])
+        does(followers[0], "systemctl start electd")
+
+        for machine in (leader, *followers):
+            edit(machine, "electd-leader.target", f"[Unit]\n{wants}\n")
+        for machine in (*followers, leader):
+            done = upgrade(machine)
+            assert done.returncode == 0, done
+            does(machine, "electctl wait-ready --timeout 1min; systemctl start app")
+        assert [leader.show(unit, "InvocationID") for unit in ("app", "job", mount)] == before, "the job was stopped"
+        assert not any("Mounting " + mount in machine.journal() for machine in followers), "a follower had the disk"
+        assert "Mounting " + mount in leader.journal()
+        heir = transferred(leader)
+        runs_on(heir, "app.service")
+        runs_on(heir, mount)
