@@ -221,7 +221,7 @@ struct UnitSetTests {
                 bad-fence ssh.service is needed by this host
                 idle-fence db.service
                 ungated a.service
-                outside srv.mount a.service
+                unattached-disk srv.mount a.service
                 both-targets a.service
 
                 """
