@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The helpers sleep on a host without units, and wake for the first one."""
+"""A host without units runs no helper, and its first unit starts them."""
 
 import json
+import re
 import tempfile
 import time
 
@@ -157,7 +158,7 @@ def daemon_stays_alone(hosts):
 @pytest.mark.case
 @pytest.mark.ci
 def running_service_is_attached_and_detached(hosts):
-    """a service that ran everywhere keeps its process on the leader, and the helpers come and go with it"""
+    """a service that ran everywhere keeps its process on the leader, and ends with the leadership once detached"""
     db1, db2, db3 = hosts
     set_up()
     everywhere("systemctl start work")
@@ -174,13 +175,9 @@ def running_service_is_attached_and_detached(hosts):
     runs_on([db2])
 
     everywhere(f"systemctl revert {LEADER}")
-    check_processes([DAEMON], [db1, db3])
-    assert set(own_processes(db2)) >= set(WITH_HELPERS), "nothing would end the detached service with the leadership"
-    everywhere("systemctl stop work", [db2])
-    check_processes([DAEMON], [db2])
-    left = db2.run("ls", "/run/electd-switch", check=True).stdout.split()
-    assert not {"permitted", "units", "leader.env"} & set(left)
-    assert "electd-find-job-later" not in db2.journal()
+    assert working() == [db2]
+    everywhere("systemctl stop electd", [db2])
+    runs_on([])
 
 
 # For each way of attaching a unit: its name, its files, and the command that follows.
@@ -197,13 +194,19 @@ WAYS = {
         {"/etc/fstab": f"tmpfs /srv tmpfs x-systemd.wanted-by={LEADER}\n"},
         "systemctl daemon-reload",
     ),
+    "generator": (
+        "one",
+        {"/opt/one.service": SLEEPS, "/opt/other": f"#!/bin/sh\ncp /opt/one.service $1\nmkdir -p $1/{LEADER}.wants\n"
+         f"ln -s ../one.service $1/{LEADER}.wants\n"},
+        "install -D /opt/other /etc/systemd/system-generators/other; systemctl daemon-reload",
+    ),
     "address": ("electd-address@10.0.0.100-24", {}, "systemctl enable electd-address@10.0.0.100-24"),
 }
 
 
 @pytest.mark.case
 @pytest.mark.parametrize("way", WAYS)
-def first_unit_wakes_the_helpers(hosts, way):
+def first_unit_starts_the_helpers(hosts, way):
     """however the first unit is attached, it runs on the leader alone, and moves with the leadership"""
     unit, files, command = WAYS[way]
     set_up()
@@ -216,33 +219,25 @@ def first_unit_wakes_the_helpers(hosts, way):
 
 
 @pytest.mark.case
-def gated_template_wakes_the_helpers(hosts):
+def gated_template_starts_the_helpers(hosts):
     """a template that names no target, but requires a virtual IP, can start on the leader"""
     db1 = hosts[0]
     everywhere("electctl create prod-db", [db1])
     db1.write(f"{UNITS}/app@.service", f"[Unit]\nRequires=electd-address@10.0.0.100-24.service\n{SLEEPS}")
-    everywhere("systemctl daemon-reload; systemctl start app@one; systemctl is-active app@one", [db1])
+    everywhere("systemctl daemon-reload", [db1])
+    prints(db1, "ls /run/electd-switch", "permitted")
+    everywhere("systemctl start app@one; systemctl is-active app@one", [db1])
 
 
 @pytest.mark.case
-def last_address_lets_the_helpers_sleep(hosts):
-    """the leader's helpers stop after the last virtual IP, although electd-switch still lists its unit"""
-    db1 = hosts[0]
-    address = "electd-address@10.0.0.100-24"
-    everywhere(f"electctl create prod-db; systemctl enable --now {address}; ip address | grep 10.0.0.100/", [db1])
-    prints(db1, "cat /run/electd-switch/units", address)
-    everywhere(f"systemctl disable {address}; sleep 1; systemctl stop {address}", [db1])
-    check_processes([DAEMON], [db1])
-
-
-@pytest.mark.case
-def first_start_waits_for_the_helpers(hosts):
-    """the first `enable --now` returns with the service active, and the guard already protects it"""
+def first_unit_is_guarded(hosts):
+    """`job --wait` waits for the service of the first `enable --now`, and the guard already protects it then"""
     db1, db2, db3 = hosts
     set_up()
     write({"work.service": ticks.unit("work") + INSTALL})
     began = boottime()
-    everywhere("systemctl enable --now work; systemctl is-active work; systemctl is-active electd-guard", [db1])
+    everywhere("systemctl enable --now work; electctl job --wait --timeout 20s", [db1])
+    everywhere("systemctl is-active work; systemctl is-active electd-guard", [db1])
     everywhere("systemctl enable --now work; electctl wait-ready --timeout 1min", [db2, db3])
     everywhere("systemctl kill -s STOP electd electd-switch", [db1])
     eventually("another host runs the service", lambda: ticks.runs([db2, db3], began))
@@ -250,58 +245,51 @@ def first_start_waits_for_the_helpers(hosts):
 
 
 @pytest.mark.case
-def first_service_gets_its_mount(hosts):
-    """a service that is started right after the first reload does not run under an empty mount point"""
+@pytest.mark.parametrize("instance", ["default", "prod-db"])
+def doctor_starts_the_helpers_for_a_transient_unit(hosts, instance):
+    """the doctor's command leaves a transient unit on the leader alone, and outlasts an upgrade and a reboot"""
+    suffix = "" if instance == "default" else f"@{instance}"
+    set_up(create=f"--instance {instance} create prod-db --port 7377", join=f"--instance {instance} join")
+    everywhere(f"systemd-run --unit=one --property=PartOf=electd-leader{suffix}.target sleep infinity")
+    said = hosts[1].run("electctl", "--instance", instance, "doctor")
+    command = re.search("run '(systemctl enable --now electd-switch.*?)'", said.stdout)
+    assert said.returncode == 1 and command, said
+    everywhere(command[1])
+    runs_on(hosts[:1], "one")
+    fleet.install(hosts[2])
+    hosts[2].reboot()
+    become(hosts[2], "db3", "10.0.0.3")
+    check_processes(sorted((unit + suffix, user) for unit, user in WITH_HELPERS), hosts[2:])
+
+
+@pytest.mark.case
+def doctor_starts_the_helpers_for_a_script(hosts):
+    """a virtual IP that only a script starts is skipped, until the command that the doctor names has run"""
     db1 = hosts[0]
-    everywhere("electctl create prod-db", [db1])
-    db1.write("/etc/fstab", "tmpfs /srv tmpfs noauto\n")
-    db1.write("/opt/one.timer", "[Timer]\nOnCalendar=yearly\n")
-    task = "[Service]\nType=oneshot\nExecStart=touch /srv/ran\n"
-    db1.write("/opt/one.service", f"[Unit]\nRequiresMountsFor=/srv\n{task}")
-    db1.write(f"/opt/{LEADER}.d/one.conf", "[Unit]\nWants=one.timer\n")
-    # The helpers must not wake before the reload.
-    everywhere("systemctl stop electd-watch-files.path", [db1])
-    everywhere("cp -r /opt/* /run/systemd/system; systemctl daemon-reload; systemctl start one", [db1])
-    everywhere("mountpoint /srv; test -e /srv/ran; umount /srv; test ! -e /srv/ran", [db1])
+    start = "systemctl start electd-address@10.0.0.100-24"
+    everywhere(f"electctl create prod-db; {start}", [db1])
+    assert "10.0.0.100/" not in db1.run("ip", "address").stdout
+    prints(db1, "electctl doctor", "'systemctl enable --now electd-switch'")
+    everywhere("systemctl enable --now electd-switch", [db1])
+    prints(db1, "ls /run/electd-switch", "permitted")
+    everywhere(f"{start}; ip address | grep 10.0.0.100/", [db1])
 
 
 @pytest.mark.case
-def transient_unit_wakes_the_helpers(hosts):
-    """a unit that depends on the target is stopped on the followers, although systemd is not reloaded"""
-    set_up()
-    check_processes([DAEMON], hosts)
-    # The second unit starts while electd looks at the first.
-    everywhere(f"systemd-run sleep infinity; systemd-run --unit=one --property=PartOf={LEADER} sleep infinity")
-    runs_on(hosts[:1], "one")
-    everywhere("systemctl stop one", hosts[:1])
-    check_processes([DAEMON], hosts)
+def stopped_switch_stays_down(hosts):
+    """after many restarts the first unit still starts the helpers, and only a start of the daemon undoes their stop"""
+    db1 = hosts[0]
+    everywhere("electctl create prod-db; for round in $(seq 8); do systemctl restart electd; done", [db1])
+    attach(LEADER, [db1])
+    wait_until_ticking(db1, "work")
+    everywhere("systemctl stop electd-switch; systemctl daemon-reload; sleep 2", [db1])
+    assert not db1.is_active("electd-switch")
+    everywhere("systemctl restart electd", [db1])
+    wait_until_ticking(db1, "work")
 
 
 @pytest.mark.case
-def need_of_an_address_wakes_the_helpers(hosts):
-    """a transient unit that only requires a virtual IP is stopped on the followers too"""
-    set_up()
-    check_processes([DAEMON], hosts)
-    everywhere("systemd-run --unit=one --property=Requires=electd-address@10.0.0.100-24.service sleep infinity")
-    runs_on(hosts[:1], "one")
-
-
-@pytest.mark.case
-@pytest.mark.parametrize("directory", ["/etc", "/run", "/usr/lib", "/usr/local/lib"])
-def new_file_wakes_the_helpers(hosts, directory):
-    """the same holds for a unit in a new file, even if that is written while the script runs"""
-    set_up()
-    check_processes([DAEMON], hosts)
-    write({"/opt/one.service": f"[Unit]\nPartOf={LEADER}\n{SLEEPS}"})
-    copy = f"install -D -m 644 /opt/one.service {directory}/systemd/system/one.service"
-    everywhere(f"touch {UNITS}/work.service; sleep 0.05; {copy}; systemctl start one")
-    runs_on(hosts[:1], "one")
-    everywhere(f"systemctl stop one; rm {directory}/systemd/system/one.service; systemctl daemon-reload")
-    check_processes([DAEMON], hosts)
-
-
-@pytest.mark.case
-def follower_unit_wakes_the_helpers(hosts):
+def follower_unit_starts_the_helpers(hosts):
     """a cluster that has only a follower unit runs it on the followers"""
     db1, db2, db3 = hosts
     set_up()
@@ -313,13 +301,11 @@ def follower_unit_wakes_the_helpers(hosts):
 
 @pytest.mark.case
 def mistyped_first_unit_is_reported(hosts):
-    """a name that systemd ignores wakes electd-switch, which reports it, until the drop-in has no setting left"""
+    """a name that systemd ignores starts electd-switch, which reports it"""
     db1 = hosts[0]
     everywhere("electctl create prod-db", [db1])
     edit(db1, LEADER, "[Unit]\nWants=work.servcie\n")
     prints(db1, "electctl status", "work.servcie")
-    edit(db1, LEADER, "[Unit]\n# Wants=work.service\n")
-    check_processes([DAEMON], [db1])
 
 
 @pytest.mark.case
@@ -336,8 +322,8 @@ def unit_that_reads_the_files_keeps_working(hosts):
 
 
 @pytest.mark.case
-def instances_wake_separately(hosts):
-    """a unit wakes only the helpers of its own cluster"""
+def instances_start_their_own_helpers(hosts):
+    """a unit starts only the helpers of its own cluster, and after the last unit, the next boot does not"""
     db1 = hosts[0]
     web = [("electd-guard@web", "root"), ("electd-switch@web", "root")]
     daemons = [DAEMON, ("electd@web", "electd")]
@@ -347,6 +333,8 @@ def instances_wake_separately(hosts):
     check_processes(sorted(daemons + web), [db1])
     wait_until_ticking(db1, "work")
     everywhere("systemctl stop work; systemctl revert electd-leader@web.target", [db1])
+    db1.reboot()
+    become(db1, "db1", "10.0.0.1")
     check_processes(daemons, [db1])
     attach(LEADER, [db1])
     check_processes(sorted([*WITH_HELPERS, daemons[1]]), [db1])
@@ -354,7 +342,7 @@ def instances_wake_separately(hosts):
 
 @pytest.mark.case
 def template_names_the_instance(hosts):
-    """a template that names an instance's target with a specifier wakes its helpers, so it runs on the leader alone"""
+    """a template that names an instance's target with a specifier starts its helpers, so it runs on the leader alone"""
     set_up(create="--instance web create --port 7379", join="--instance web join")
     write({"app@.service": f"[Unit]\nPartOf=electd-leader@%i.target\n{SLEEPS}"})
     everywhere("systemctl daemon-reload; systemctl start app@web")
@@ -363,15 +351,15 @@ def template_names_the_instance(hosts):
 
 @pytest.mark.case
 def many_logins_leave_no_trace(hosts):
-    """a burst of transient units logs nothing of electd, starts no helper, and does not keep them from waking"""
+    """a burst of transient units runs nothing of electd, and the first unit still starts the helpers"""
     db1 = hosts[0]
     everywhere("electctl create prod-db", [db1])
-    cursor = "--cursor-file=/root/cursor"
-    db1.journal(cursor)
-    everywhere("seq 300 | xargs -P 8 -I N systemd-run --quiet --scope true", [db1])
     check_processes([DAEMON], [db1])
-    said = db1.journal(cursor)
-    assert ".scope" in said and "find-job" not in said and "electd-watch" not in said, said
+    changes = ("systemctl", "show", "--all", "--property=Id,StateChangeTimestampMonotonic", "electd*")
+    prints(db1, "systemctl list-jobs", "No jobs")
+    before = sorted(db1.run(*changes, check=True).stdout.strip().split("\n\n"))
+    everywhere("seq 300 | xargs -P 8 -I N systemd-run --quiet --scope true", [db1])
+    assert sorted(db1.run(*changes, check=True).stdout.strip().split("\n\n")) == before
     assert "Started" not in db1.journal("-u", "electd-switch", "-u", "electd-guard")
     attach(LEADER, [db1])
     wait_until_ticking(db1, "work")
@@ -433,12 +421,11 @@ def follower_unit_is_attached_despite_masks(hosts):
 
 
 @pytest.mark.case
-@pytest.mark.parametrize("unit", ["electd-find-job.path", "electd-find-job.service"])
-def service_is_attached_despite_a_masked_search(hosts, unit):
-    """the doctor's remedy also wakes helpers that sleep because the search for units is masked"""
+def service_is_attached_without_the_path_unit(hosts):
+    """the doctor's remedy also starts the helpers if the path unit is down, as after a shortage of inotify instances"""
     set_up()
     check_processes([DAEMON], hosts)
-    everywhere(f"systemctl mask {unit}; systemctl start work")
+    everywhere("systemctl stop electd-helpers.path; systemctl start work")
     attach(LEADER, hosts)
     fault = doctor_findings(hosts[1])["unit-companion"]
     assert working() == hosts

@@ -128,32 +128,31 @@ def installed_from_the_rpm():
 
 @pytest.mark.case
 @pytest.mark.machines("bare")
-@pytest.mark.parametrize("kind", ["tar", "rpm"])
+@pytest.mark.parametrize("kind", KINDS)
 def upgraded_and_downgraded(kind):
-    """an upgrade keeps the job's process and lets a witness's helpers sleep, and the downgrade works too"""
+    """an upgrade and a downgrade keep the job's process, and start no helper on a witness"""
     pattern, install, _ = KINDS[kind]
-    replace = install.replace("--install", "--upgrade --oldpackage")
+    # Both releases have the same version until the next one gets its number.
+    replace = install.replace("rpm --install", "rpm --upgrade --force")
     db1, db2, witness = fresh_hosts(previous_package(pattern), install)
     follow_readme(witness=True)
     job = does(db1, "systemctl show -P MainPID one-job").stdout
-    for machine in (witness, db2, db1):
+    # COMPAT(0.11.0): in that release, the presets of a first boot enable electd-switch.
+    does(witness, "systemctl preset-all")
+    for machine in fleet.machines:
         does(machine, "mkdir new")
         shutil.copy(newest(pattern, kind), machine.root / "root/new")
-        done = does(machine, f"cd new; {replace}; electctl wait-ready --timeout 1min")
-        assert not re.search("(?i)error|failed", done.stdout + done.stderr), done
-        serves([db1])
-    assert does(db1, "systemctl show -P MainPID one-job").stdout == job
-    job_began_once(db1)
-    eventually("only the daemon runs on the witness", lambda: own_processes(witness) == [("electd", "electd")])
-    does(db1, "electctl transfer --verify db2")
-    serves([db2])
 
-    for machine in (witness, db1, db2):
-        does(machine, "electctl ok-to-stop --wait --timeout 1min; systemctl stop electd")
-        does(machine, f"{replace}; systemctl start electd; electctl wait-leader")
-        eventually("the helpers run again", lambda one=machine: len(invocations(one)) == 3)
-        does(machine, "test ! -e /usr/libexec/electd/find-job.sh; systemctl is-system-running")
-    serves([db1])
+    for directory in ("new", ".", "new"):
+        for machine in (witness, db2, db1):
+            done = does(machine, f"cd {directory}; {replace}; electctl wait-ready --timeout 1min")
+            assert not re.search("(?i)error|failed", done.stdout + done.stderr), done
+            assert not does(machine, "systemctl --failed --no-legend").stdout
+            serves([db1])
+        assert does(db1, "systemctl show -P MainPID one-job").stdout == job
+        job_began_once(db1)
+        eventually("only the daemon runs on the witness", lambda: own_processes(witness) == [("electd", "electd")])
+        assert len(invocations(db1)) == len(invocations(db2)) == 3
     does(db1, "electctl transfer --verify db2")
     serves([db2])
 
@@ -192,12 +191,13 @@ def helpers_start_only_with_the_daemon(kind):
     machine = fleet.machines[0]
     copy_files(machine, kind)
     install_from(machine, kind)
-    does(machine, "electctl create prod-db")
+    # The first boot of an image applies the presets.
+    does(machine, "systemctl preset-all; electctl create prod-db")
+    assert not does(machine, "find /etc/systemd/system -name 'electd-switch*'").stdout
     eventually("only the daemon runs", lambda: own_processes(machine) == [("electd", "electd")])
     attach_a_unit(machine)
     eventually("the helpers start with the first unit", lambda: len(invocations(machine)) == 3)
-    # A first boot applies the presets, and a script may enable the helper.
-    does(machine, "systemctl preset-all; systemctl enable --now electd-switch; systemctl disable --now electd")
+    does(machine, "systemctl enable --now electd-switch; systemctl disable --now electd")
     machine.reboot()
     assert not own_processes(machine)
     does(machine, "systemctl enable electd")
@@ -209,18 +209,16 @@ def helpers_start_only_with_the_daemon(kind):
 @pytest.mark.machines("bare")
 @pytest.mark.parametrize("kind", [pytest.param("deb", marks=pytest.mark.ci), "tar", "rpm"])
 def own_unit_gets_the_helpers(kind):
-    """an electd.service that does not want the helpers starts them if electd-switch is enabled, as Debian's is"""
+    """an electd.service that does not want the helpers starts them at boot, and a removal leaves no link of theirs"""
     machine = fleet.machines[0]
     copy_files(machine, kind)
     install_from(machine, kind)
     write_own_unit(machine)
-    if kind != "deb":
-        does(machine, "systemctl enable electd-switch")
     does(machine, "electctl create prod-db")
     attach_a_unit(machine)
     machine.reboot()
     eventually("the helpers start at boot with the daemon", lambda: len(invocations(machine)) == 3)
-    does(machine, "systemctl preset-all")
+    does(machine, "systemctl enable electd-switch electd-switch@web")
     remove_from(machine, kind)
     assert not does(machine, "find /etc/systemd/system -name 'electd-switch*.service'").stdout
 

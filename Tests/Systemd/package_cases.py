@@ -39,7 +39,7 @@ def installed_unconfigured():
         for unit in ("electd.service", "electd.socket", "electd-switch.service"):
             shown = machine.show(unit, "ActiveState", "Result", "UnitFileState")
             assert shown["ActiveState"] == "inactive", f"{unit} on {machine.name} is {shown}"
-            assert shown["UnitFileState"] == "enabled", f"{unit} on {machine.name} is {shown}"
+            assert (shown["UnitFileState"] == "enabled") != ("switch" in unit), f"{unit} on {machine.name} is {shown}"
         says_unreachable(machine)
         started = machine.run("systemctl", "start", "electd.service")
         assert started.returncode == 0, f"a start without a configuration fails: {started.stderr}"

@@ -57,8 +57,8 @@ def edit(machine, target, text):
 def write_own_unit(machine):
     """Overrides electd.service with a unit of the operator's, which does not mention the helpers."""
     packaged = machine.file("/usr/lib/systemd/system/electd.service").read_text()
-    assert " electd-switch.service" in packaged
-    machine.write(f"{UNITS}/electd.service", packaged.replace(" electd-switch.service", ""))
+    assert " electd-helpers.path" in packaged
+    machine.write(f"{UNITS}/electd.service", packaged.replace(" electd-helpers.path", ""))
     machine.run("systemctl", "daemon-reload", check=True)
 
 
