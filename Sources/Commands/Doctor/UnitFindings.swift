@@ -330,6 +330,7 @@ struct UnitSnapshot {
     var hasFollowerUnits: Bool = false
     var report: UnitReport
     var switchState: ActiveState
+    var isHelperMasked: Bool = false
     /// `Id=` and `TimeoutStopUSec=` of units without a guard, as systemctl(1) prints them.
     var unguarded = ""
     var stopGuard: TimeSpan
@@ -362,13 +363,16 @@ struct UnitSnapshot {
         findings += missingInstances.map(Problem.noInstance) + addressesApart
         if switchState != .active, !units.isEmpty || hasFollowerUnits {
             let side: Side = units.isEmpty ? .follower : .leader
+            let unmask: String =
+                isHelperMasked ? "\(command: ServiceSnapshot.unmaskHelpers) and " : ""
             // A gate only blocks starts, so a service that ran before it was attached still runs
             // on each host that lacks the helpers.
             findings.addFault(
                 .unitCompanion,
                 "\(Instance.current.unit(.electdSwitch)) is \(switchState), so \(side) units are neither "
                     + "started nor stopped on this host",
-                remedy: "on every host, beginning with the leader, \(ServiceSnapshot.startHelpers)"
+                remedy: "on every host, beginning with the leader, run \(unmask)"
+                    + "\(command: ServiceSnapshot.enableHelpers)"
             )
         }
         // Only the guard kills a unit in time if electd-switch hangs.
@@ -386,8 +390,15 @@ struct UnitSnapshot {
                 )
             }
         }
-        let summary = units.isEmpty ? "this host has no leader units" : units.joined(separator: " ")
         return Examination("units", summary: summary, findings)
+    }
+
+    private var summary: String {
+        guard units.isEmpty else { return units.joined(separator: " ") }
+        let none: String = "this host has no leader units"
+        guard switchState != .active, !hasFollowerUnits else { return none }
+        // systemd forgets a unit as soon as it has skipped its start, so this cannot be a finding.
+        return "\(none); if a script starts one, run \(command: ServiceSnapshot.enableHelpers)"
     }
 
     private static func state(of service: Instance.Service) -> ActiveState? {
@@ -414,6 +425,7 @@ struct UnitSnapshot {
             switchState: switchState,
             stopGuard: stopGuard
         )
+        snapshot.isHelperMasked = switchState != .active && ServiceSnapshot.isHelperMasked
         // Missing instances concern the whole host, so report them only with the first cluster.
         if Instance.current == Instance.local.first { snapshot.missingInstances = Instance.missing }
         snapshot.neighbours = Instance.local.filter { $0 != .current }.map {

@@ -240,6 +240,9 @@ struct DoctorHereTests {
         snapshot.units = []
         snapshot.report.lines = []
         #expect(snapshot.examined().findings.isEmpty)
+        #expect(snapshot.examined().summary.hasSuffix("'systemctl enable --now electd-switch'"))
+        snapshot.switchState = .active
+        #expect(snapshot.examined().summary == "this host has no leader units")
     }
 
     @Test(
@@ -257,7 +260,14 @@ struct DoctorHereTests {
         let finding = try #require(snapshot.examined().findings.first)
         #expect(finding.code == "unit-companion" && finding.isFault)
         #expect(finding.message.contains(leaderUnits.isEmpty ? "follower units" : "leader units"))
-        #expect(finding.remedy.hasPrefix("on every host"))
+        let advice: String = "on every host, beginning with the leader, run"
+        let enable: String = "'systemctl enable --now electd-switch'"
+        #expect(finding.remedy == "\(advice) \(enable)")
+        snapshot.isHelperMasked = true
+        #expect(
+            snapshot.examined().findings.first?.remedy
+                == "\(advice) 'systemctl unmask electd-switch electd-guard' and \(enable)"
+        )
         snapshot.switchState = .active
         #expect(snapshot.examined().findings.isEmpty)
     }
