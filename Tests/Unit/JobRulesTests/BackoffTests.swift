@@ -85,7 +85,7 @@ import Testing
         lead()
         #expect(host.isReady && host.jobs.local.fault == nil)
         host.state(Readiness.unitsName, "a.service kept failing")
-        #expect(!host.isReady && host.jobs.local.fault == .unit(moveAfter: .seconds(30)))
+        #expect(!host.isReady && host.jobs.local.fault == .keptFailing(moveAfter: .seconds(30)))
     }
 
     @Test(

@@ -7,7 +7,7 @@ import Testing
 @testable import Placement
 
 @Suite("what the status predicts for a failed job") struct OutlookTests {
-    private let failed = ThreeHosts { $0.fail(fault: .unit(moveAfter: .seconds(30))) }
+    private let failed = ThreeHosts { $0.fail(fault: .keptFailing(moveAfter: .seconds(30))) }
 
     private func outlook(_ hosts: ThreeHosts, movesAt: Instant? = nil, isPaused: Bool = false)
         -> JobState.Outlook

@@ -7,7 +7,7 @@ import Testing
 @testable import Placement
 
 @Suite("the successor of an unready leader") struct UnreadyLeaderTests {
-    private static let failingUnit = JobFault.unit(moveAfter: .seconds(30))
+    private static let failingUnit = JobFault.keptFailing(moveAfter: .seconds(30))
 
     /// The leader's check fails, `b` is broken, and `c` is waiting after an earlier failure.
     private let heldBack = ThreeHosts {
@@ -54,7 +54,7 @@ import Testing
         hosts.elect(\.a, by: .unreadyLeader)
         #expect(hosts.move == nil)
         #expect(hosts.with { $0.leader.ledFor = .seconds(15) }.move == "c unready")
-        hosts.fail(fault: .unit(moveAfter: .seconds(3)), isIdle: true)
+        hosts.fail(fault: .keptFailing(moveAfter: .seconds(3)), isIdle: true)
         #expect(hosts.move == "c unready")
     }
 
