@@ -57,6 +57,13 @@ package struct JobFacts: Equatable {
         return (state.kind == .failed || hasFailedForLong) && report.stoppedUnit == nil
             && report.all(.stuck, .undemoted).isEmpty && !report.hasWorkingService
     }
+
+    /// Whether no leader unit is starting, stopped or failed, whatever the programs do.
+    func areUnitsRunning(at now: Instant) -> Bool {
+        guard hasJob else { return true }
+        let kind: JobState.Kind = JobState(ofJobAlone: self, at: now).kind
+        return kind == .running || kind == .none
+    }
 }
 
 extension JobState {
@@ -92,7 +99,7 @@ extension JobState {
         self.init(job.kind, unit: job.unit, reason: reason, movesAt: job.movesAt)
     }
 
-    private init(ofJobAlone facts: JobFacts, at now: Instant) {
+    fileprivate init(ofJobAlone facts: JobFacts, at now: Instant) {
         let gate = facts.hasJob ? facts.report.target?.gate ?? .closed : .closed
         let block = facts.block.map { "Strict=yes forbids it: \($0)" }
         let end = facts.isOff ? "jobs=off" : facts.handsOver ? "hand-over" : block

@@ -17,7 +17,11 @@ public struct JobState: Hashable, Sendable {
         case paused
         /// Nothing makes the leader give it up.
         case stays
+        /// A program is missing, but that is no reason to interrupt the leader's other work.
+        case keepsOtherWork
         case noneReady
+        /// A program is missing, but each ready host lacks some part of the job.
+        case noneComplete
         /// No other host is ready, but the leader will try those that are only held back.
         case takesTurns
         case noSuccessor
@@ -40,7 +44,7 @@ public struct JobState: Hashable, Sendable {
     /// The unit that is the cause of this state; empty if there is none.
     public private(set) var unit: String
     package private(set) var reason: JobReason
-    /// When `MoveAfter=` ends.
+    /// When the leader will hand over, unless the failing unit or program recovers.
     public var movesAt: Instant?
     /// When this kind began, or the leadership if that is later.
     public var since = Instant.zero

@@ -30,7 +30,7 @@ public struct LocalJob: Hashable, Sendable {
     public var timers: [Inventory.Item] = []
     /// The permanent programs that wait or work on this host, or that it expects back as the leader.
     package var programs: [String] = []
-    /// The programs that this leader has lacked for too long, if it runs nothing else.
+    /// The programs that this leader has lacked for too long. If it has other work, `fault` is set too.
     package var lostPrograms: [String] = []
 
     public init() {}

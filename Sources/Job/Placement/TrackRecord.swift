@@ -21,13 +21,16 @@ struct TrackRecord: Hashable, Sendable {
     /// A job that has run for this long is no longer blamed for its earlier failures. A shorter run
     /// can prove a host too; see `changeLeader`.
     private static var steadyRun: TimeSpan { .seconds(60) }
+    /// The run that ends the back-off of `failedLeaders`. It is longer, because a program's first
+    /// crash is not reported, so that two runs of a slow crash loop look like one.
+    private static var forgivingRun: TimeSpan { .seconds(180) }
 
     mutating func observe(_ state: JobState, at now: Instant) {
         if state.kind == .failed { outcome = .fails }
         guard state.kind == .running else { return }
+        if now - state.since >= Self.forgivingRun { failedLeaders = 0 }
         if now - state.since >= Self.steadyRun {
             outcome = .steady
-            failedLeaders = 0
         } else if outcome == nil {
             outcome = .runs
         }

@@ -220,16 +220,124 @@ import Testing
 
     enum Work: CaseIterable { case units, holder, program }
 
-    @Test("a leader with other work reports the outage, but stays", arguments: Work.allCases)
-    func otherWork(work: Work) {
+    private static let moveAfter = TimeSpan.seconds(30)
+
+    /// Gives the leader other work, and a standby that could take over at once.
+    private func add(_ work: Work) {
+        host.facts.moveAfter = Self.moveAfter
+        host.facts.takeoverTime = { _, _ in .zero }
         switch work {
-        case .units: host.facts.files.hasJob = true
-        case .holder: host.jobs.hold(2)
-        case .program: start("other", on: 2)
+        case .units:
+            host.facts.files.hasJob = true
+            host.state(SwitchLiveness.name, from: 9)
+            reportUnit("running db.service")
+        case .holder: host.change { $0.jobs.hold(9) }
+        case .program: start("other", on: 9)
         }
+    }
+
+    private func reportUnit(_ line: String) {
+        host.change { $0.facts.files.report = UnitReport(text: "target t 1\n\(line)") }
+    }
+
+    /// Lets time pass, during which electd-switch keeps reporting.
+    private func pass(seconds: Int) {
+        for _ in 0..<seconds {
+            if host.facts.files.hasJob { host.state(SwitchLiveness.name, from: 9) }
+            host.pass(1000)
+        }
+    }
+
+    private var movesAt: Instant? { host.jobs.local.state?.movesAt }
+
+    @Test("beside other work, a crash asks for a move after MoveAfter=", arguments: Work.allCases)
+    func otherWork(work: Work) {
+        add(work)
         end(1)
-        host.pass(10_000)
-        #expect(complaint == .crashedPrograms(["app"]) && lost == [])
+        let due: Instant = host.now + Self.moveAfter
+        pass(seconds: 29)
+        #expect(complaint == .crashedPrograms(["app"]) && lost == [] && movesAt == due)
+        pass(seconds: 1)
+        #expect(lost == ["app"] && host.isReady)
+        #expect(host.jobs.local.fault == .keptFailing(moveAfter: Self.moveAfter))
+    }
+
+    enum Harmless: CaseIterable { case plannedStop, onlyOnStandby, noMoveAfter, retired }
+
+    @Test("nothing but a crash interrupts other work", arguments: Harmless.allCases)
+    func otherWorkStays(event: Harmless) {
+        add(.units)
+        switch event {
+        case .plannedStop: end(1, by: .plannedStop)
+        case .onlyOnStandby: host.change { $0.facts.standbyPrograms = ["app", "new"] }
+        case .noMoveAfter:
+            host.facts.moveAfter = .zero
+            end(1)
+        case .retired:
+            host.facts.standbyPrograms = []
+            end(1)
+        }
+        pass(seconds: 100)
+        #expect(lost == [] && movesAt == nil && host.jobs.local.fault == nil)
+    }
+
+    @Test(
+        "MoveAfter= counts only while all units run",
+        arguments: ["starting db.service", "missing db.service inactive stopped"]
+    )
+    func slowUnit(line: String) {
+        add(.units)
+        reportUnit(line)
+        end(1)
+        pass(seconds: 100)
+        #expect(lost == [])
+        reportUnit("running db.service")
+        pass(seconds: 29)
+        #expect(lost == [])
+        pass(seconds: 1)
+        #expect(lost == ["app"])
+    }
+
+    @Test("beside other work, a crash loop counts from its second crash")
+    func secondCrash() {
+        add(.program)
+        end(1)
+        start("app", on: 2)
+        pass(seconds: 45)
+        end(2)
+        #expect(lost == [] && movesAt == host.now + Self.moveAfter)
+        start("app", on: 3)
+        pass(seconds: 30)
+        #expect(lost == [], "it may have recovered")
+        end(3)
+        #expect(lost == ["app"])
+    }
+
+    @Test("the reason for a move lasts while the hand-over stops the other work")
+    func lastsThroughHandover() {
+        add(.units)
+        end(1)
+        pass(seconds: 30)
+        host.change { $0.facts.election.handsOver = true }
+        start("app", on: 2)
+        #expect(lost == ["app"] && host.jobs.local.fault != nil)
+    }
+
+    @Test("the announced time is that of the rule, unless the standbys must wait longer")
+    func announcement() {
+        host.facts.moveAfter = Self.moveAfter
+        host.facts.takeoverTime = { _, _ in .zero }
+        end(1)
+        let due: Instant = host.now + .seconds(10)
+        start("app", on: 2)
+        end(2)
+        #expect(movesAt == due)
+        start("app", on: 3)
+        #expect(movesAt == due, "the program itself is no other work")
+        host.change { $0.facts.takeoverTime = { _, _ in due + .seconds(100) } }
+        #expect(movesAt == due + .seconds(100))
+        host.change { $0.facts.takeoverTime = { _, _ in nil } }
+        #expect(complaint != nil && movesAt == nil)
     }
 
     @Test("a program that only reports its health is no other work")

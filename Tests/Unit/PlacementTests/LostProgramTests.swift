@@ -69,6 +69,61 @@ import Testing
         #expect(lost.with { $0.leader.ledFor = .seconds(seconds) }.move == "c no job")
     }
 
+    /// All hosts have a service, an address and two programs, of which one keeps failing on `a`.
+    private let besideOtherWork = ThreeHosts {
+        for host in [\ThreeHosts.a, \ThreeHosts.b, \ThreeHosts.c] {
+            $0[keyPath: host].install(HostReport.service, HostReport.address)
+            $0[keyPath: host].programs = [Inventory.Item("app"), Inventory.Item("other")]
+        }
+        $0.leader.job.programs = ["app", "other"]
+        $0.leader.job.lostPrograms = ["app"]
+        $0.leader.job.fault = .keptFailing(moveAfter: .seconds(30))
+    }
+
+    @Test("other work moves only to a host that has all of it")
+    func wholeJob() {
+        let alone = besideOtherWork.with { $0.c.isUp = false }
+        #expect(alone.move == "b unready: app kept failing (MoveAfter=)")
+        let defects: [(inout HostReport) -> Void] = [
+            { $0.programs = [Inventory.Item("app")] }, { $0.install(HostReport.service) },
+            { $0.fail() },
+        ]
+        let failed = JobState(.failed, cause: .crashedPrograms(["app"]))
+        for defect in defects {
+            let view = alone.with { defect(&$0.b) }
+            #expect(view.move == nil && view.placement.takeoverTime(from: view.leader) == nil)
+            #expect(view.placement.outlook(of: failed, isPaused: false) == .noneComplete)
+        }
+    }
+
+    @Test(
+        "second turns that interrupt other work wait from MoveAfter= up to an hour",
+        arguments: [(failures: 1, seconds: 30), (2, 60), (5, 480), (9, 3_600)]
+    )
+    func brokenBesideOtherWork(failures: Int, seconds: Int) {
+        var view = besideOtherWork
+        for _ in 0..<failures {
+            view.observe(.failed)
+            view.elect(\.a, by: .unreadyLeader)
+        }
+        view.enqueue(\.b)
+        view.enqueue(\.c)
+        view.leader.ledFor = .seconds(seconds - 1)
+        #expect(view.move == nil)
+        #expect(view.placement.takeoverTime(from: view.leader) == view.leader.now + .seconds(1))
+        #expect(view.with { $0.leader.ledFor = .seconds(seconds) }.move?.hasPrefix("b ") == true)
+    }
+
+    @Test("the status follows the leader's announcement")
+    func outlook() {
+        let placement = besideOtherWork.placement
+        var job = JobState(.failed, cause: .crashedPrograms(["app"]))
+        #expect(placement.outlook(of: job, isPaused: false) == .keepsOtherWork)
+        job.movesAt = .zero
+        #expect(placement.outlook(of: job, isPaused: false) == .moves)
+        #expect(placement.outlook(of: job, isPaused: true) == .paused)
+    }
+
     @Test("elections and hand-overs prefer the host with the most programs to the priority")
     func mostPrograms() {
         var view = hosts.with { $0.b.priority = 1 }

@@ -35,10 +35,10 @@ import Testing
         #expect(!isProven((.running, 60), (.failed, 0), by: .unreadyLeader))
     }
 
-    @Test("leaders count as failed until the job runs for a minute, or moves for another reason")
+    @Test("leaders count as failed until the job runs for three minutes, or moves otherwise")
     func failedLeaders() {
-        #expect(record(after: [(.running, 59), (.failed, 0)], .unreadyLeader).failedLeaders == 2)
-        #expect(record(after: [(.running, 60), (.failed, 0)], .unreadyLeader).failedLeaders == 1)
+        #expect(record(after: [(.running, 179), (.failed, 0)], .unreadyLeader).failedLeaders == 2)
+        #expect(record(after: [(.running, 180), (.failed, 0)], .unreadyLeader).failedLeaders == 1)
         #expect(record(after: [(.running, 0)], .unreadyLeader).failedLeaders == 1)
         #expect(record(after: [(.failed, 0)], .transfer).failedLeaders == 0)
     }
