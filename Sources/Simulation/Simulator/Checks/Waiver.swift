@@ -20,6 +20,7 @@ package enum Waiver: String, CaseIterable, Sendable {
     case slowFailover = "not checked: a mistaken recovery of the leader, with slow disks"
     case longRecovery = "not checked: the return to normal, which would take ten more minutes"
     case noMissingProgram = "not checked: a missing program, because fewer than two hosts can lead"
+    case noSideProgram = "not checked: a program beside units, without a running job and a standby"
     case noProbe = "not checked: a liveness probe, because fewer than two hosts can lead"
     case stoppedClocks = "new leader: the clocks of frozen hosts stood still during a recovery"
     case lateCommand = "new leader: an earlier command took effect"

@@ -16,6 +16,8 @@ extension World {
             playLivenessProbeTrial()
         } else if jobSetup.has(.permanentProgram) {
             playMissingProgramTrial()
+        } else if jobSetup.has(.sideProgram) {
+            playSideProgramTrial()
         } else if plan.profile == .jobs {
             playBrokenPathTrial()
         } else {

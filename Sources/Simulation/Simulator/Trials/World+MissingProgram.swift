@@ -106,7 +106,7 @@ extension World {
         (Self.timeToRestartProgram + plan.heartbeat + plan.handoverTime).onSlowestClock
     }
 
-    private mutating func awaitJob(onAnotherHostThan former: Int?, by deadline: Moment) {
+    mutating func awaitJob(onAnotherHostThan former: Int?, by deadline: Moment) {
         while violation == nil, !hosts.indices.contains(where: { $0 != former && isJobUp($0) }) {
             guard now < deadline else {
                 return violate(.jobRunsAgain, "no host runs the missing program; \(hostSummary)")

@@ -29,6 +29,8 @@ enum JobFeature: CaseIterable {
     case livenessProbe
     /// The command runs under `electctl run --forever`, and no `Program=` names it.
     case permanentProgram
+    /// A program under `lead` runs beside the units, and no `Program=` names it.
+    case sideProgram
 
     /// Draws the features of a world: what its job consists of, and then its circumstances. The
     /// odds are only plausible choices, which keep most worlds simple. Each is drawn even if its
@@ -42,6 +44,10 @@ enum JobFeature: CaseIterable {
         if prng.one(in: 8) { features.append(.labelWriter) }
         if prng.one(in: 6), isProgram { features.append(.livenessProbe) }
         if prng.flipCoin(), !isProgram { features.append(.permanentProgram) }
+        let isPlain = !isProgram && !features.contains(.differentUnits)
+        if prng.one(in: 4), isPlain, !features.contains(.badRelease) {
+            features.append(.sideProgram)
+        }
         return features
     }
 

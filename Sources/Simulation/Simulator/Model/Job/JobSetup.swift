@@ -107,6 +107,8 @@ struct JobSetup {
         }
         if !movesFailingJob { features.removeAll { $0 == .badRelease } }
         if usesUnits || has(.program) { features.removeAll { $0 == .permanentProgram } }
+        if !usesUnits { features.removeAll { $0 == .sideProgram } }
+        if has(.sideProgram) { processes.append(.sidecar) }
         if has(.twoChecks) { ready.conditions = [Self.check, Self.secondCheck] }
         if !ready.conditions.isEmpty { processes.append(.checker) }
         if has(.program) { ready.conditions.append(Self.program) }

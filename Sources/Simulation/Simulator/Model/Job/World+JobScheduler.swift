@@ -61,7 +61,7 @@ extension World {
         case .guardian: runGuard(on: host)
         case .checker: runChecker(on: host)
         case .systemd: runSystemd(on: host)
-        case .sidecar: reportReady(JobSetup.sidecar, on: host, over: JobConnection.sidecar)
+        case .sidecar: runSidecar(on: host)
         }
     }
 
