@@ -98,7 +98,10 @@
         electd_member: "{{ electd_status.members | selectattr('name', 'eq', electd_status.self) | first }}"
       when:
         - electd_member.role == 'voter' and electd_member.priority > 0 and not electd_member.drained
-        - electd_status.self not in electd_status.without_job | default([])
+        # A host without the units is left out, but one whose program has not come back must fail the trial.
+        - >-
+          electd_status.self not in electd_status.without_job | default([])
+          or electd_status.self in electd_status.without_program | default([])
         - ('electd_verified_' ~ electd_status.cluster_id) not in groups
       loop: "{{ electd_clusters.results }}"
       loop_control:

@@ -123,6 +123,15 @@ struct JobTests {
         #expect(problems(lacking).map(\.kind) == [.jobNotInstalled])
     }
 
+    @Test("for a missing program, the advice ends with the time of the move, or its obstacle")
+    func programOutlook() {
+        let job = JobState(.failed, cause: .failingPrograms(["app"]), movesAt: now + .seconds(20))
+        #expect(
+            line(job, .moves).hasSuffix("see the program's own log there; the job moves in 20s")
+        )
+        #expect(line(job, .noneComplete).hasSuffix("no other host is ready to run all of it"))
+    }
+
     /// The problem of hosts without the job, if db3 may lead too.
     private func notInstalled(
         on hosts: [String],
@@ -176,6 +185,20 @@ struct JobTests {
                 == "attach its units there as on the other hosts; if db1 should never lead, run "
                 + "'electctl set db1 priority=0'"
         )
+    }
+
+    @Test("a standby whose program is dead is told to start it")
+    func deadProgram() {
+        let one = notInstalled(on: ["db1"]) { $0.withoutProgram = ["db1", "db3"] }
+        #expect(
+            one?.message
+                == "a program of the job is not running on db1, so a failover there would leave it down"
+        )
+        #expect(one?.remedy.hasPrefix("start the same programs there") == true)
+        #expect(one?.isFault == false, "the program on db3 may only be restarting")
+        let both = notInstalled(on: ["db1", "db3"]) { $0.withoutProgram = ["db1", "db3"] }
+        #expect(both?.isFault == true)
+        #expect(notInstalled(on: []) { $0.withoutProgram = ["db1", "db3"] } == nil)
     }
 
     @Test("a missing unit is a remark, and a fault on a follower that runs it anyway")

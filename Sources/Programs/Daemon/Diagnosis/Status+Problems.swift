@@ -19,7 +19,7 @@ extension Status {
         let service = [notAdmitted, split, secondCopy(facts), jobProblem(at: now)]
         let failover = [
             runtimeUnwritable, countsAsDown, pause(at: now), notReady, suspect,
-            jobNotInstalled(at: now), noFailover,
+            jobNotInstalled(at: now), programNotRunning(at: now), noFailover,
         ]
         let groups: [[Problem]] = [
             service.compactMap(\.self),

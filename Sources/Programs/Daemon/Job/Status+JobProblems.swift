@@ -65,8 +65,7 @@ extension Status {
     }
 
     func jobNotInstalled(at now: Instant) -> Problem? {
-        let names = withoutJob.filter { $0 != job?.host || job?.kind != .absent }
-            .filter { $0 != recoveredWitness?.name }
+        let names: [String] = hostsWithoutJob.filter { !lacksProgram($0) }
         guard let first = names.first else { return nil }
         let isFault: Bool = noStandbyHasJob(at: now)
         let consequence: String =
@@ -75,9 +74,33 @@ extension Status {
             .jobNotInstalled,
             isFault: isFault,
             "the job is not installed on \(names.listed), so \(consequence)",
-            remedy: "attach its units there as on the other hosts; if \(first) should never lead, "
-                + "run \(command: "electctl set \(first) priority=0")"
+            remedy: "attach its units there as on the other hosts; \(Self.retirement(of: first))"
         )
+    }
+
+    func programNotRunning(at now: Instant) -> Problem? {
+        let names: [String] = hostsWithoutJob.filter(lacksProgram)
+        guard let first = names.first else { return nil }
+        let isFault: Bool = noStandbyHasJob(at: now)
+        let failover: String = isFault ? "a failover" : "a failover there"
+        return Problem(
+            .jobNotInstalled,
+            isFault: isFault,
+            "a program of the job is not running on \(names.listed), so \(failover) would leave it down",
+            remedy: "start the same programs there as on the leader; \(Self.retirement(of: first))"
+        )
+    }
+
+    /// `withoutJob`, apart from the hosts of which another problem says so.
+    private var hostsWithoutJob: [String] {
+        withoutJob.filter { $0 != job?.host || job?.kind != .absent }
+            .filter { $0 != recoveredWitness?.name }
+    }
+
+    private func lacksProgram(_ host: String) -> Bool { withoutProgram?.contains(host) == true }
+
+    private static func retirement(of host: String) -> String {
+        "if \(host) should never lead, run \(command: "electctl set \(host) priority=0")"
     }
 
     /// Whether the job has run for the `installationTime`, and every standby is known to lack it. A
