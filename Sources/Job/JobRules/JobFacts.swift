@@ -69,10 +69,12 @@ package struct JobFacts: Equatable {
 extension JobState {
     package init(_ facts: JobFacts, at now: Instant) {
         var job = JobState(ofJobAlone: facts, at: now)
-        if let part = facts.missingPart, job.kind == .running || job.kind == .none {
-            job = part
-        } else if job.kind == .running, facts.isHolderStopping {
+        // This comes first, because followers that shut down keep voting only for a job that is
+        // stopping. A unit or another program that has already ended must not hide that.
+        if facts.isHolderStopping, job.kind != .stopping, job.reason.cause != .cannotEnd {
             job = JobState(.stopping, cause: .other("a program is waiting for its work to end"))
+        } else if let part = facts.missingPart, job.kind == .running || job.kind == .none {
+            job = part
         } else if job.kind == .running, facts.areHoldersOneOff, facts.report.all(.running).isEmpty {
             job = JobState(.running, cause: .oneOffRun)
         } else if job.kind == .running || job.kind == .none, !facts.finishedPrograms.isEmpty {

@@ -22,7 +22,6 @@ struct SwitchLoop: ~Copyable {
     private let files: SwitchDirectory
     private let signals: SignalSource
     private var supervisor: Supervisor
-    private var shutdown: ShutdownWait
     private var units: UnitWatch
     private var lease: LeaseWatch
     private let notifier = Notifier()
@@ -67,7 +66,6 @@ struct SwitchLoop: ~Copyable {
         readiness = HostReadiness(socket: socket, moveAfter: configuration.moveAfter)
         writesGates = runtime == instance.runtimeDirectory
         supervisor = Supervisor(holdLimit: configuration.holdLimit)
-        shutdown = ShutdownWait(holdLimit: configuration.holdLimit)
         units = UnitWatch(of: instance, fence: configuration.fence.map { UnitName($0) })
         lease = LeaseWatch(runtime: runtime, stopGuard: configuration.stopGuard)
     }
@@ -89,12 +87,7 @@ struct SwitchLoop: ~Copyable {
                 }
             }
             try observe()
-            var actions = supervisor.step(seen, at: .now())
-            if actions.contains(.exit), seen.isShuttingDown,
-                shutdown.keepsVoting(for: lease.jobOfFollowedLeader(), at: .now())
-            {
-                actions.removeAll { $0 == .exit }
-            }
+            let actions = supervisor.step(seen, at: .now())
             for action in actions { try perform(action) }
             readiness.update(seen, isSystemdSilent: units.isSystemdUnresponsive, at: .now())
             if seen.isCurrent, actions.isEmpty || actions.contains(.exit) { try publish() }
@@ -324,8 +317,6 @@ struct SwitchLoop: ~Copyable {
         }
         let lacksNames = seen.lease != nil && seen.environments.isEmpty
         if supervisor.isPolling || units.hasWork || lacksNames { limit = Self.pollInterval.polling }
-        // No event tells a follower that shuts down when the leader's job has stopped.
-        if seen.isSwitchTerminating { limit = min(limit, Self.pollInterval.following) }
         if hold == nil {
             // Reconnect soon, because a restart of the daemon takes only milliseconds. The
             // notification wakes systemd, which may otherwise restart the daemon 250 ms late.

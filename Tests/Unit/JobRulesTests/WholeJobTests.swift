@@ -96,4 +96,17 @@ struct WholeJobTests {
         host.change { $0.jobs.close(2) }
         #expect(host.jobs.local.state == JobState(.running))
     }
+
+    @Test("a part of the job that has already ended does not hide a program that is stopping")
+    func stoppingOutranks() {
+        var facts = JobFacts()
+        facts.epoch = 1
+        facts.hasHolder = true
+        facts.isHolderStopping = true
+        facts.missingPart = JobState(.failed, cause: .crashedPrograms(["mail"]))
+        #expect(JobState(facts, at: .zero).kind == .stopping)
+        facts.hasJob = true
+        facts.silence = "electd-switch has stopped"
+        #expect(JobState(facts, at: .zero).kind == .stopping)
+    }
 }

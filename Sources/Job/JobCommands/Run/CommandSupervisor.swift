@@ -34,6 +34,8 @@ struct CommandSupervisor: ~Copyable {
     /// Signals that are not only forwarded, but also end electctl once the command has ended.
     var exitSignals: [Int32] = []
     private var wasToldToStop = false
+    /// Reports that the command is stopping, so that followers which shut down too keep voting.
+    private let stopping: ReadyReporter
     /// When to ask for a hold again after electd refused it.
     private var retryHoldAt = Instant.zero
     private let signals: SignalForwarder
@@ -70,6 +72,7 @@ struct CommandSupervisor: ~Copyable {
         let timer = try BootTimer()
         self.command = command
         self.socket = socket
+        stopping = ReadyReporter(socket: socket)
         self.tenure = tenure
         self.page = page
         self.hold = consume hold
@@ -292,6 +295,7 @@ struct CommandSupervisor: ~Copyable {
 
     private mutating func nextSignal() throws(SystemError) -> SignalForwarder.Signal? {
         guard let next = try signals.next() else { return nil }
+        if next.signal == SIGTERM { stopping.state([.stoppingHold]) }
         if exitSignals.contains(next.signal) { record.exitSignal = next.signal }
         if [SIGINT, SIGTERM].contains(next.signal), signals.interrupts(next.signal) {
             wasToldToStop = true
@@ -309,6 +313,7 @@ struct CommandSupervisor: ~Copyable {
 
     private mutating func pollLease() {
         readiness?.renew()
+        stopping.renew()
         let now = Instant.now()
         if hold == nil, now >= retryHoldAt {
             retryHoldAt = now + .seconds(1)

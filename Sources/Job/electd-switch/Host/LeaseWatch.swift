@@ -58,18 +58,6 @@ struct LeaseWatch: ~Copyable {
         nextQueryAt = .now() + .milliseconds(50)
     }
 
-    /// Asks electd for the state of the job; nil if this host leads, or is no voter.
-    func jobOfFollowedLeader() -> JobState.Kind? {
-        guard var electd = try? Electd(socket: RuntimeFile.socket.path(in: runtime)) else {
-            return nil
-        }
-        electd.timeout = .seconds(1)
-        guard let status = try? electd.status(), status.answer.leader != status.selfName,
-            status.members.contains(where: { $0.name == status.selfName && $0.role != .observer })
-        else { return nil }
-        return status.job?.kind
-    }
-
     /// The variables for the units of this host; empty while it does not know who leads.
     mutating func environments(_ times: LeaseTimes?) -> [Side: String] {
         guard let status, let fields = page?.read(), fields.clusterID == clusterID else {
