@@ -57,15 +57,9 @@ struct Job {
     }
 }
 
-let call = Task { try await example() }
-let signalSources = [SIGINT, SIGTERM].map { number in
-    signal(number, SIG_IGN)
-    let source = DispatchSource.makeSignalSource(signal: number, queue: .main)
-    source.setEventHandler { call.cancel() }
-    source.activate()
-    return source
-}
-if case .failure(let error) = await call.result, !(error is CancellationError) {
+do {
+    try await example()
+} catch {
     print(error)
     exit(1)
 }

@@ -75,10 +75,10 @@ def no_call_outlasts_its_timeout():
 
 @pytest.mark.case
 @pytest.mark.example("electd-socket.7", "import electd\n\ndef work")
-@pytest.mark.example("ElectClient.md", "import ElectClient\n\ntry await")
+@pytest.mark.example("ElectClient.md", "import Dispatch")
 @pytest.mark.example("Clients/Python", "import asyncio", "import contextlib")
 @pytest.mark.example("Clients/Go", "package main")
-@pytest.mark.example("Clients/Node", "import { setInterval }", "const shutdown")
+@pytest.mark.example("Clients/Node", "import { setInterval }")
 def every_client_keeps_the_contract():
     """no client's job runs on two hosts, or stays away for long, in any situation"""
     run_tables(rows.CURRENT, rows.ENDINGS)

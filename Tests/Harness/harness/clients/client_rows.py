@@ -25,7 +25,7 @@ MODULE = ROOT / "Clients/Python"
 FASTAPI = installing.example("Python", "fastapi")
 GO_MAIN = installing.example("Go", "package main")
 NODE_MAIN = installing.example("Node", "working under")
-NODE_SIGNALS = installing.example("Node", "shutdown.signal")
+NODE_SIGNALS = NODE_MAIN[NODE_MAIN.index("const shutdown") :]
 
 
 @dataclasses.dataclass(frozen=True)
@@ -122,7 +122,7 @@ def in_go(path, main=GO_MAIN, **options):
 def node_main(work, main=NODE_MAIN, signals=NODE_SIGNALS):
     """README's program with this work, and with the lines that handle signals."""
     text = with_work(main, r"^async function work\(.*?^}", work)
-    return with_work(text, r"^await lead.*", signals)
+    return with_work(text, r"^(?:const shutdown|await lead).*", signals)
 
 
 def in_node(path, *parts):
@@ -181,11 +181,11 @@ while let notice = try hold.next() {
 """
 
 
-SWIFT_LEAD = pages.example("ElectClient.md", "import ElectClient\n\ntry await").removeprefix("import ElectClient")
+SWIFT_LEAD = re.sub(r"import \w+\n", "", pages.example("ElectClient.md", "import Dispatch"))
 
 
 def in_swift(path, listing=SWIFT_LEAD):
-    example = with_work(listing, r"^    while true.*?^    }", "try await Job(epoch: epoch).run()")
+    example = with_work(listing, r"while true {.*?}", "try await Job(epoch: epoch).run()")
     source = (TEST_PROGRAMS / "job.swift").read_text() + f"func example() async throws {{{example}}}"
     return [swift_program.build(source, path, PROGRAMS)]
 
@@ -266,6 +266,8 @@ def earlier(release=PREVIOUS):
     node_parts = [installing.example("Node", part, readme("Node")) for part in ("working under", "shutdown.signal")]
     page = git("show", f"{release}:Sources/API/ElectClient/ElectClient.docc/ElectClient.md").decode()
     swift = installing.example("Swift", "working under", page).removeprefix("import ElectClient")
+    # COMPAT(0.11.0): its Swift example has no signal handlers, so it gets those of today's.
+    swift = with_work(SWIFT_LEAD, r"^    try await Electd.lead.*?^    }", swift)
     builds = {
         "module": lambda path: python(script, module=released_module(release, path)),
         "Python": lambda _: python(script),
