@@ -8,7 +8,7 @@ import pytest
 from harness import pages
 from harness.systemd import addresses
 from harness.systemd.fleet import everywhere, fleet, page, status
-from harness.systemd.lab import Machine
+from harness.systemd.lab import Machine, at_once
 from harness.waiting import eventually
 
 # It logs each SIGTERM, and stays long enough afterwards to notice a second one. It fails while /home/app/broken exists.
@@ -81,19 +81,29 @@ def the_published_unit_runs_a_job():
 
 @pytest.mark.case
 @ALONE_AND_BESIDE_UNITS
-def a_crash_loop_is_reported(beside_units: bool) -> None:
-    """it also moves the leadership, unless that would interrupt the units"""
+def a_crash_loop_moves_the_job(beside_units: bool) -> None:
+    """it is reported first, and the units move with the program"""
     leader = install(beside_units)
-    epoch, lines = page(leader).epoch, fleet.job_lines(leader)
+    epoch = page(leader).epoch
     standbys = fleet.others(leader)
+    everywhere("sed -i 's/^MoveAfter=0/MoveAfter=15s/' /etc/electd/electd.conf; systemctl reload electd")
     leader.write("/home/app/broken", "")
     eventually("the alarm", lambda: "run keeps exiting" in status(standbys[0])["diagnosis"]["text"])
-    if beside_units:
-        keeps_epoch(epoch)
-        fleet.job_went_on(leader, lines)
-        leader.file("/home/app/broken").unlink()
-    assert (settled(beside_units) is leader) == beside_units
-    keeps_epoch(epoch if beside_units else epoch + 1)
+    eventually("a standby works", lambda: any(map(works, standbys)), within=60)
+    assert settled(beside_units) is not leader
+    keeps_epoch(epoch + 1)
+
+
+@pytest.mark.case
+@ALONE_AND_BESIDE_UNITS
+def the_job_saves_its_data_when_all_hosts_shut_down(beside_units: bool) -> None:
+    """it needs longer than a lease for that, and the units end before it"""
+    leader = install(beside_units)
+    leader.write("/usr/local/bin/the-one-job", JOB.replace("left=5", "left=60"), mode=0o755)
+    everywhere("systemctl restart app", [leader])
+    assert settled(beside_units) is leader
+    at_once(Machine.shut_down, fleet.machines)
+    assert leader.file("/home/app/log").read_text().split()[-3:] == ["start", "SIGTERM", "end"]
 
 
 @pytest.mark.case

@@ -22,7 +22,7 @@ import pytest
 from harness import releases
 from harness.clients import client_rows as rows
 from harness.clients import installing, workload_rows
-from harness.clients.deployment import LEASE, RESTART_LIMIT, SLACK, Deployment
+from harness.clients.deployment import LEASE, MOVE_AFTER, RESTART_LIMIT, SLACK, STANDBY_LIMIT, Deployment
 from harness.electctl import does
 from harness.hosts import free_ports
 from harness.paths import PROGRAMS, TEST_PROGRAMS
@@ -207,6 +207,157 @@ def broken_everywhere(site, way):
     for program in programs:
         program.repair()
     site.await_work()
+
+
+# Beside other work, only a program that keeps failing moves the job.
+
+
+def beside(site, work):
+    site.install_units(site.standbys) if work == "units" else site.everywhere("other")
+
+
+@situation("units", "program")
+def crash_loop_beside(site, work):
+    beside(site, work)
+    site.everywhere(restarts=True)[0].standing_order = "fail"
+    eventually("the announcement", lambda: site.next_step.endswith("the job moves"))
+    left = status(site.third)["job"]["moves_at_boottime_ns"] / 1e9 - time.clock_gettime(time.CLOCK_BOOTTIME)
+    assert RESTART_LIMIT < left <= MOVE_AFTER
+    site.stays(left - 1)
+    site.await_takeover(within=SLACK)
+    site.await_health()
+    assert site.moves == 1 and "app kept failing" in does(site.third, "history")
+
+
+@situation()
+def never_returns_beside_units(site):
+    beside(site, "units")
+    site.everywhere()[0].crash()
+    site.stays(MOVE_AFTER - 2)
+    site.await_takeover(within=SLACK)
+
+
+@situation()
+def two_programs_keep_failing(site):
+    """They are never gone at the same time, so each is other work for the other."""
+    programs = [site.everywhere(name, restarts=True)[0] for name in ("app", "other")]
+    for program in itertools.islice(itertools.cycle(programs), 12):
+        program.order("fail")
+        time.sleep(6)
+        if site.moves:
+            break
+    site.await_takeover(within=SLACK)
+    site.await_takeover("other", within=SLACK)
+
+
+@situation()
+def two_crashes_beside_units(site):
+    beside(site, "units")
+    program = site.everywhere(restarts=True)[0]
+    for _ in range(2):
+        program.crash()
+        site.stays(MOVE_AFTER + 5)
+    site.await_work(on=[site.first])
+
+
+@situation("stop", "only-on-a-standby", "move-after-0")
+def units_stay(site, way):
+    beside(site, "units")
+    if way == "stop":
+        site.everywhere()[0].stop()
+    elif way == "only-on-a-standby":
+        site.start(site.second)
+    else:
+        site.configure([site.first], "[Switch]\nMoveAfter=0\n")
+        site.everywhere()[0].crash()
+    site.stays(MOVE_AFTER + SLACK)
+    assert "the job stays with its other work" in site.next_step
+
+
+@situation()
+def crash_while_a_unit_starts(site):
+    """The program may only be waiting for a database that recovers."""
+    beside(site, "units")
+    program = site.everywhere(restarts=True)[0]
+    site.unit_state = "starting"
+    program.standing_order = "fail"
+    site.stays(MOVE_AFTER + SLACK)
+    site.unit_state = "running"
+    site.stays(MOVE_AFTER - 2)
+    site.await_takeover(within=SLACK)
+
+
+@situation()
+def standbys_lack_the_healthy_program(site):
+    site.everywhere("other", standbys=[])
+    program = site.everywhere()[0]
+    site.prefer(site.second)
+    program.crash()
+    site.stays(MOVE_AFTER + 3)
+    assert "no other host is ready to run all of it" in site.next_step
+    site.start(site.third, "other")
+    site.await_work(on=[site.third], within=SLACK)
+    site.await_work("other", on=[site.third], within=SLACK)
+
+
+@situation()
+def broken_everywhere_beside_units(site):
+    beside(site, "units")
+    site.configure(site.hosts, "[Switch]\nMoveAfter=5s\n")
+    for program in site.everywhere(restarts=True):
+        program.standing_order = "fail"
+    # Each standby gets its turn at once, and later turns begin after 10, 20 and 40 s.
+    eventually("a turn for each host", lambda: site.moves >= 2, 2 * (5 + SLACK))
+    site.holds(60, lambda: site.moves <= 4)
+    assert site.moves > 2
+
+
+# A standby without the program.
+
+
+@situation()
+def dead_on_the_standbys(site):
+    programs = site.everywhere()
+    for program in programs[1:]:
+        program.crash()
+    site.is_quiet(STANDBY_LIMIT - 5)
+    names = sorted(host.name for host in site.standbys)
+    for host in site.hosts:
+        eventually("the report", lambda host=host: sorted(status(host).get("without_job", [])) == names)
+    assert "a program of the job is not running on" in site.alarm
+    assert "electd_members_without_job 2" in does(site.first, "metrics")
+    for program in programs[1:]:
+        program.start()
+    site.await_health()
+
+
+@situation()
+def renamed_in_a_slow_deployment(site):
+    """The standbys lack the job, but must still get it."""
+    for program in site.everywhere()[1:]:
+        program.stop()
+        site.start(program.host, "other")
+    eventually("the report", lambda: len(status(site.first).get("without_job", [])) == 2, STANDBY_LIMIT + SLACK)
+    does(site.first, "transfer")
+    site.await_takeover("other", within=SLACK)
+
+
+# All hosts shut down together.
+
+
+@situation("alone", "beside-a-program", "electd-first")
+def all_hosts_shut_down(site, way):
+    """The work needs two leases to save its data."""
+    programs = site.everywhere(stop_time=8) + (site.everywhere("other") if way == "beside-a-program" else [])
+    does(site.first, "set", "lease=4s")
+    site.stays(LEASE)
+    for program in [] if way == "electd-first" else programs:
+        program.process.terminate()
+    for host in site.hosts if way == "electd-first" else site.standbys:
+        host.send(signal.SIGTERM)
+    eventually("the end of the work", lambda: site.lines()[-1].state == "ended")
+    for host in site.standbys:
+        host.ended()
 
 
 # Work that has finished.

@@ -25,12 +25,15 @@ LEASE = 10
 # How long a program has to come back on the leader, and the time that a busy machine may add to a move.
 RESTART_LIMIT = 10
 SLACK = 8
+# The default of MoveAfter=, and how long a standby may lack a program.
+MOVE_AFTER = 30
+STANDBY_LIMIT = 60
 
 
 class Program:
     """A service on one host. With `restarts`, it has the manual's `Restart=always` and `RestartSec=1s`."""
 
-    def __init__(self, host: Host, command: list, name: str, known_as: str, restarts: bool):
+    def __init__(self, host: Host, command: list, name: str, known_as: str, restarts: bool, stop_time: float):
         self.host, self.restarts, self._command = host, restarts, command
         self._orders = host.directory / name
         self._orders.mkdir(exist_ok=True)
@@ -40,7 +43,7 @@ class Program:
             "JOB_LOG": str(host.directory.parent / f"{name}.log"),
             "JOB_NAME": known_as,
             "JOB_ORDERS": str(self._orders),
-            "JOB_STOP": "0.1",
+            "JOB_STOP": str(stop_time),
             "PATH": f"{PROGRAMS}:{os.environ['PATH']}",
             "TMPDIR": str(host.directory),
         }
@@ -100,6 +103,8 @@ class Deployment:
                 host.programs = self.cluster.directory
         self._programs: list[Program] = []
         self._with_units: list[Host] = []
+        # What electd-switch reports about the unit on the leader.
+        self.unit_state = "running"
         self._is_over = threading.Event()
         self._supervisor = threading.Thread(target=self._supervise)
 
@@ -127,17 +132,19 @@ class Deployment:
                 program.supervise()
             for host in self._with_units:
                 page = host.page()
-                units = f" {page.epoch}\nrunning db.service" if page.leader == host.name else ""
+                units = f" {page.epoch}\n{self.unit_state} db.service" if page.leader == host.name else ""
                 switch_files.write(host, "report", f"target electd-leader.target{units}\nmember db.service\n")
                 with contextlib.suppress(OSError):
                     switch_files.set_ready(host, alive, alive)
 
     # What an operator does.
 
-    def start(self, host: Host, name: str = "app", known_as: str = "", restarts: bool = False) -> Program:
+    def start(
+        self, host: Host, name: str = "app", known_as: str = "", restarts: bool = False, stop_time: float = 0.1
+    ) -> Program:
         """Starts a program, and waits until it has loaded. electd knows it by `known_as`, or else by its name."""
         (self.cluster.directory / f"{name}.log").touch()
-        program = Program(host, self._command, name, known_as or name, restarts)
+        program = Program(host, self._command, name, known_as or name, restarts, stop_time)
         self._programs.append(program)
         self.await_loading(program)
         return program
@@ -161,8 +168,11 @@ class Deployment:
         return programs
 
     def list_program(self, hosts: list[Host]) -> None:
+        self.configure(hosts, "[Ready]\nProgram=app\n")
+
+    def configure(self, hosts: list[Host], lines: str) -> None:
         for host in hosts:
-            host.configuration.write_text(host.configuration.read_text() + "[Ready]\nProgram=app\n")
+            host.configuration.write_text(host.configuration.read_text() + lines)
             host.send(signal.SIGHUP)
         self.stays(4)
 
@@ -214,6 +224,11 @@ class Deployment:
     def alarm(self) -> str:
         diagnosis = status(self.third)["diagnosis"]
         return "" if diagnosis["severity"] == "ok" else diagnosis["text"]
+
+    @property
+    def next_step(self) -> str:
+        """What the status says will become of a job that has failed."""
+        return status(self.third)["job"].get("next", "")
 
     def await_health(self) -> None:
         eventually("the end of the alarm", lambda: not self.alarm, RESTART_LIMIT + SLACK)
